@@ -7335,66 +7335,6 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
-  def "nu-complete kr migrate dry-run output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Convert the metadata as Kafka would, without writing to the cluster
-  export extern "kr migrate dry-run" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --sample                  # Use a built-in sample cluster in place of your own
-    --out: path               # Write the records to a file that kafka-metadata-shell can read
-    --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
-  ]
-
   def "nu-complete kr migrate prepare output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7429,6 +7369,13 @@ module completions {
     --sample                  # Copy a built-in sample cluster to DIR/sample, and use it in place of your own
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
+    --ssh-user: string        # User of the login with ssh [default: as in your ssh configuration]
+    --service-user: string    # User that runs Kafka [default: that of each service; kafka in the example services]
+    --kafka-home: string      # Installation of Kafka, with its programs in bin [default: /opt/kafka]
+    --broker-file: string     # Settings file of a broker; {id} is replaced by the node id [default: /etc/kafka/server.properties]
+    --controller-file: string # Settings file of a controller [default: controller.properties beside that of a broker]
+    --broker-service: string  # Systemd service of a broker; {id} is replaced by the node id [default: kafka]
+    --controller-service: string # Systemd service of a controller [default: kafka-controller]
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --output(-o): string@"nu-complete kr migrate prepare output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -7454,6 +7401,120 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder to create or update [default with --sample: sample-migration]
+  ]
+
+  def "nu-complete kr migrate status output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the current phase, the next step and any problems
+  export extern "kr migrate status" [
+    --wait: string            # Wait until the migration reaches this phase, given by letter or name; an alarm ends the wait
+    --interval: string        # Time between two checks
+    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
+    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
+    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
+    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
+    --zk-tls-cert: path       # Client certificate, if it is not in the key file
+    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
+    --zk-in-flight: string    # Maximum number of concurrent requests
+    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
+    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
+    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --output(-o): string@"nu-complete kr migrate status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+  ]
+
+  def "nu-complete kr migrate post output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the cleanup after the migration
+  export extern "kr migrate post" [
+    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
+    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
+    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
+    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
+    --zk-tls-cert: path       # Client certificate, if it is not in the key file
+    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
+    --zk-in-flight: string    # Maximum number of concurrent requests
+    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
+    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
+    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
+    --output(-o): string@"nu-complete kr migrate post output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
   def "nu-complete kr migrate check fail_on" [] {
@@ -7504,6 +7565,66 @@ module completions {
     --report: string          # Also write a report: FILE.md as Markdown, FILE.xml for JUnit
     --list                    # List the checks without running them
     --output(-o): string@"nu-complete kr migrate check output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+  ]
+
+  def "nu-complete kr migrate dry-run output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Convert the metadata as Kafka would, without writing to the cluster
+  export extern "kr migrate dry-run" [
+    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
+    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
+    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
+    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
+    --zk-tls-cert: path       # Client certificate, if it is not in the key file
+    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
+    --zk-in-flight: string    # Maximum number of concurrent requests
+    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
+    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
+    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --sample                  # Use a built-in sample cluster in place of your own
+    --out: path               # Write the records to a file that kafka-metadata-shell can read
+    --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -8144,66 +8265,6 @@ module completions {
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
-  def "nu-complete kr migrate status output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the current phase, the next step and any problems
-  export extern "kr migrate status" [
-    --wait: string            # Wait until the migration reaches this phase, given by letter or name; an alarm ends the wait
-    --interval: string        # Time between two checks
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --output(-o): string@"nu-complete kr migrate status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
-  ]
-
   def "nu-complete kr migrate verify output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8227,60 +8288,6 @@ module completions {
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --output(-o): string@"nu-complete kr migrate verify output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
-  ]
-
-  def "nu-complete kr migrate post output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List the cleanup after the migration
-  export extern "kr migrate post" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --output(-o): string@"nu-complete kr migrate post output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row

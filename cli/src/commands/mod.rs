@@ -268,7 +268,7 @@ pub enum Command {
     /// Guide a migration from ZooKeeper to KRaft
     ///
     /// These commands check a cluster and write the configs and steps for its migration, but never change
-    /// it. Preview the converted metadata with `kr migrate dry-run`, and begin the migration with
+    /// it. The scripts that they write do that, one step at a time. Begin with
     /// `kr migrate prepare`.
     #[command(subcommand)]
     Migrate(Box<migrate::MigrateCommand>),

@@ -20,6 +20,7 @@ mod metrics;
 mod migrate;
 mod migrate_files;
 mod migrate_folder;
+mod migrate_readiness;
 mod migrate_sample;
 mod migrate_script;
 mod migrate_settings;

@@ -27,6 +27,15 @@ impl Team {
         team
     }
 
+    fn without_protocol_version() -> Self {
+        let team = Self::new();
+        for name in ["brokers/1/server.properties", "brokers/2/server.properties"] {
+            let text = team.read(name).replace("inter.broker.protocol.version=3.9\n", "");
+            fs::write(team.path(name), text).expect("the file can be written");
+        }
+        team
+    }
+
     fn prepared() -> Self {
         let team = Self::new();
         let ran = team.run(PREPARE);
@@ -36,7 +45,8 @@ impl Team {
 
     fn add_broker(&self, id: i32) {
         let text = format!(
-            "broker.id={id}\nlisteners=PLAINTEXT://127.0.0.1:{id}\nzookeeper.connect=127.0.0.1:6\nlog.dirs=/data/{id}\n"
+            "broker.id={id}\nlisteners=PLAINTEXT://127.0.0.1:{id}\nzookeeper.connect=127.0.0.1:6\nlog.dirs=/data/{id}\n\
+             inter.broker.protocol.version=3.9\n"
         );
         self.append(&format!("brokers/{id}/server.properties"), &text);
         self.append(&format!("brokers/{id}/log4j.properties"), "log4j.rootLogger=INFO\n");
@@ -147,11 +157,11 @@ fn every_command_reports_a_blocker_in_the_file_of_any_phase() {
 
 #[test]
 fn files_that_would_be_generated_are_judged_without_a_folder() {
-    let team = Team::new();
+    let team = Team::without_protocol_version();
     for command in ["check", "brief"] {
         let ran =
             team.run(&format!("{command} --properties brokers/* --zk-dump zk.json --release 3.8.1 -o json"));
-        assert!(ran.code == 3 && ran.stdout.contains("\"V02\""), "{}", ran.page());
+        assert!(ran.code == 3 && ran.stdout.contains("\"V01\""), "{}", ran.page());
     }
 }
 
@@ -440,6 +450,12 @@ fn kubernetes_resource_gets_the_way_to_a_check() {
 
 #[test]
 fn missing_upgrade_is_one_blocker() {
-    let page = Team::new().run(&format!("{PREPARE} --release 3.7.1")).stdout;
-    assert!(page.contains("V02    blocker") && !page.contains("B21") && !page.contains("V05"), "{page}");
+    let page = Team::without_protocol_version().run(&format!("{PREPARE} --release 3.7.1")).stdout;
+    assert!(
+        page.contains("V01    blocker")
+            && !page.contains("V02")
+            && !page.contains("B21")
+            && !page.contains("V05"),
+        "{page}"
+    );
 }

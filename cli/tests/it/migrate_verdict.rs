@@ -35,8 +35,8 @@ impl Cluster {
         ];
         let nodes = nodes.iter().chain(more_nodes);
         let dump: Value = nodes.map(|(path, data)| (*path, json!({"data": data.to_string()}))).collect();
-        let settings =
-            "broker.id=1\nlisteners=PLAINTEXT://localhost:9092\nzookeeper.connect=zk:2181\nlog.dirs=/data\n";
+        let settings = "broker.id=1\nlisteners=PLAINTEXT://localhost:9092\nzookeeper.connect=zk:2181\nlog.dirs=/data\n\
+             inter.broker.protocol.version=3.9\n";
         let cluster = Self { directory: tempfile::tempdir().expect("a temporary directory can be created") };
         cluster.write("zk.json", &dump.to_string());
         cluster.write("server.properties", &format!("{settings}{more_settings}"));

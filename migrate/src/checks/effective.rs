@@ -20,7 +20,7 @@ use Severity::{Blocker, Error, Warning};
 
 /// Settings that define the listeners of a node.
 const LISTENER_KEYS: [&str; 3] = ["listeners", "advertised.listeners", PROTOCOL_MAP];
-const COPY_TO_FILE: &str = "copy the dynamic values into the node's file; `kr migrate config` does so if it can read \
+const COPY_TO_FILE: &str = "copy the dynamic values into the node's file; `kr migrate prepare` does so if it can read \
     ZooKeeper. Then check the generated files";
 const READ_FILE: &str = "specify the broker's file with --properties: it must have the same values";
 

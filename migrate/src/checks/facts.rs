@@ -102,7 +102,8 @@ impl<'a> Facts<'a> {
 
     pub(super) fn has(&self, input: Input) -> bool {
         let has_controllers = || self.controllers().next().is_some();
-        let has_releases = || self.logs.is_some_and(|logs| !logs.releases.is_empty());
+        let has_releases =
+            || self.logs.is_some_and(|logs| !logs.releases.is_empty()) || !self.image_releases().is_empty();
         let has_files = || self.properties.iter().any(Properties::is_controller);
         match input {
             Input::ZooKeeper => self.zookeeper.is_some(),

@@ -4,6 +4,7 @@
 //! of running. Numbers never change their meaning. [`Verdict`] runs all checks.
 
 mod check;
+mod clients;
 mod compatibility;
 mod configs;
 mod disks;
@@ -37,6 +38,7 @@ mod versions;
 mod waiver;
 
 pub use check::{Answer, Check, Finding, Rule};
+pub(crate) use clients::locked_out_clients;
 pub use disks::TEMPORARY_LOG;
 pub(crate) use drift::NOT_COMPARED;
 pub use drift::closes_gate;
@@ -46,8 +48,9 @@ pub use input::Input;
 pub use logins::MISSING_LOGIN;
 pub(crate) use mark::{MAX_IDLE_MS, Mark};
 pub use restarts::STOPPED_BY_RESTART;
+pub use software::ReleaseEvidence;
 pub(crate) use software::Software;
-pub use verdict::{Skipped, Verdict, version_in_use};
+pub use verdict::{ABOUT_RELEASE, Skipped, Verdict, version_in_use};
 pub use waiver::Waiver;
 
 /// Groups of checks by their letter, in the order in which they are shown.
@@ -83,6 +86,7 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
         rights::CHECKS,
         drift::CHECKS,
         compatibility::CHECKS,
+        clients::CHECKS,
         logins::CHECKS,
         plugins::CHECKS,
         ensemble::CHECKS,

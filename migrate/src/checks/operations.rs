@@ -335,7 +335,7 @@ fn changes_during_migration(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn restarts(facts: &Facts<'_>) -> Vec<Symptom> {
     let count = facts.model().brokers.len();
-    let evidence = format!("{count} brokers restart twice, controllers once more");
+    let evidence = format!("two restarts for {}, and one for each controller", counted(count, "broker"));
     (count > 0).then(|| Symptom::of("clients", evidence)).into_iter().collect()
 }
 

@@ -69,13 +69,16 @@ pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
 }
 
 /// Like [`exact`], with the numbers of the distribution.
-fn named(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
+pub(super) fn named(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     let mut found: BTreeMap<Release, Vec<String>> = BTreeMap::new();
     if let Some(release) = facts.release {
         found.entry(release).or_default().push("all nodes".to_owned());
     }
     for (file, release) in facts.logs.iter().flat_map(|logs| &logs.releases) {
         found.entry(*release).or_default().push(file.clone());
+    }
+    for (image, release) in facts.image_releases() {
+        found.entry(release).or_default().push(format!("nodes of {image}"));
     }
     found
 }

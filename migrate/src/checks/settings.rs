@@ -246,6 +246,22 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
     found
 }
 
+/// Returns the setting of which a key is probably a misspelling.
+fn intended_key(key: &str) -> Option<&'static str> {
+    const MISTAKES_MAX: usize = 2;
+    // A misspelling has nearly the right length, and the right start or end. That is much cheaper to test than the distance.
+    let bytes = key.as_bytes();
+    let is_similar = |known: &&str| {
+        let known = known.as_bytes();
+        known.len().abs_diff(bytes.len()) <= MISTAKES_MAX
+            && (known.first_chunk::<2>() == bytes.first_chunk()
+                || known.last_chunk::<2>() == bytes.last_chunk())
+    };
+
+    let distances = keys::names().filter(is_similar).map(|known| (strsim::osa_distance(known, key), known));
+    distances.filter(|(distance, _)| *distance <= MISTAKES_MAX).min().map(|(_, known)| known)
+}
+
 fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
     let is_odd = |key: &&str| !keys::is_known(key) && !FOREIGN.iter().any(|prefix| key.starts_with(prefix));
     let of_node = |node: &Properties| {
@@ -255,12 +271,9 @@ fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
         let odd = odd.filter(|key| !has_old_address || !kafka2::ADDRESS_KEYS.contains(key));
         let (mut misspelt, mut foreign) = (Vec::new(), Vec::new());
         for key in odd {
-            let near = keys::names().map(|known| (strsim::damerau_levenshtein(known, key), known)).min();
-            match near {
-                Some((distance, known)) if distance <= 2 => {
-                    misspelt.push(format!("{key} (did you mean {known}?)"))
-                }
-                _ => foreign.push(key.to_owned()),
+            match intended_key(key) {
+                Some(known) => misspelt.push(format!("{key} (did you mean {known}?)")),
+                None => foreign.push(key.to_owned()),
             }
         }
         let mut found = Vec::new();

@@ -423,10 +423,11 @@ fn numbers(facts: &Facts<'_>) -> Vec<Symptom> {
     let bytes: usize = tree.nodes().map(|node| node.data.as_ref().map_or(0, |data| data.len())).sum();
     let partitions = partitions(model).count();
     let evidence = format!(
-        "{} topics, {partitions} partitions, {} resources with ACLs, {} nodes of {bytes} bytes",
-        model.topics.len(),
-        model.acls.len(),
-        tree.len()
+        "{}, {}, {} with ACLs, {} of {bytes} bytes",
+        counted(model.topics.len(), "topic"),
+        counted(partitions, "partition"),
+        counted(model.acls.len(), "resource"),
+        counted(tree.len(), "node")
     );
     vec![Symptom::of("/", evidence)]
 }

@@ -9,6 +9,7 @@ use kr_kafka::features::version_level;
 use kr_kafka::finding::Severity;
 
 use super::drift::{self, DIFFERS_FROM_CLUSTER};
+use super::software::LAST_LINE;
 use super::software::Software;
 use super::{Answer, Check, Facts, Finding, Input, all};
 use crate::config::Stage;
@@ -22,6 +23,9 @@ const LATER_STAGES: [&[Stage]; 2] =
     [&[Stage::Controllers, Stage::Migrate, Stage::Kraft], &[Stage::Finalize, Stage::Kraft]];
 /// The only check that applies to the files of a rollback: the brokers must start with them.
 const STARTS: &str = "B30";
+
+/// Checks that an upgrade of the brokers solves.
+pub const ABOUT_RELEASE: [&str; 2] = ["V01", "V02"];
 
 /// A check that could not run.
 #[derive(Clone)]
@@ -103,7 +107,7 @@ impl Verdict {
             let known: BTreeSet<_> = verdict.findings.iter().map(problem).collect();
             verdict.add(other.findings.into_iter().filter(|finding| !known.contains(&problem(finding))));
         }
-        Self { has_all_phases: true, ..verdict }.without_consequences()
+        Self { has_all_phases: true, ..verdict }.without_consequences().with_release_as_cause(facts)
     }
 
     /// Runs checks on the files in the facts, and on the files that `kr migrate config` derives from them. A check that
@@ -123,7 +127,7 @@ impl Verdict {
         verdict.add(new.into_iter());
         verdict.skipped.retain(|skipped| !needs_files(skipped.check));
         verdict.skipped.extend(other.skipped);
-        verdict.without_consequences()
+        verdict.without_consequences().with_release_as_cause(facts)
     }
 
     /// Runs checks on a cluster that must be upgraded first, without the findings that apply only afterwards. Returns
@@ -133,18 +137,36 @@ impl Verdict {
         const TOPIC_IDS: (u16, u16) = (2, 8);
         let software = Some(Software::of(facts)).filter(Software::needs_upgrade)?;
         let mut verdict = Self::of_checks(facts, checks.iter().copied());
-        let reason = verdict
-            .blockers(Step::Prepare)
-            .map(|finding| finding.check.id)
-            .find(|id| ["V01", "V02"].contains(id))?;
+        verdict.blockers(Step::Prepare).find(|finding| ABOUT_RELEASE.contains(&finding.check.id))?;
+
         verdict.findings.retain(|finding| match finding.check.id {
-            "V02" => reason == "V02",
             "T01" => software.protocol_line() >= Some(TOPIC_IDS),
             // Bugs of the migration, and problems that the generated files solve.
             "V05" | "B01" | "B07" | "B25" | "O14" | drift::NOT_COMPARED => false,
             _ => finding.check.rule.step < Step::Kraft,
         });
-        Some(verdict)
+        Some(verdict.with_release_as_cause(facts))
+    }
+
+    /// Reports an old release instead of the protocol version that follows from it. A release that could migrate with an
+    /// older protocol version becomes a blocker for that.
+    fn with_release_as_cause(mut self, facts: &Facts<'_>) -> Self {
+        if !self.demands_upgrade() {
+            return self;
+        }
+        let is_old = Software::of(facts).line.is_some_and(|line| line < LAST_LINE);
+
+        let mut is_cause = false;
+        for finding in self.findings.iter_mut().filter(|finding| finding.check.id == "V01") {
+            if finding.waived.is_none() && (is_old || finding.severity() == Severity::Blocker) {
+                finding.symptom = finding.symptom.clone().at(Severity::Blocker);
+                is_cause = true;
+            }
+        }
+        if is_cause {
+            self.findings.retain(|finding| finding.check.id != "V02");
+        }
+        self
     }
 
     fn add(&mut self, findings: impl Iterator<Item = Finding>) {
@@ -166,6 +188,11 @@ impl Verdict {
     /// Returns the open findings that block the migration up to and including a step.
     pub fn blockers(&self, last: Step) -> impl Iterator<Item = &Finding> {
         self.at_least(Severity::Blocker, last)
+    }
+
+    /// Returns true if an open blocker is about the release or the protocol version of the brokers.
+    pub fn demands_upgrade(&self) -> bool {
+        self.blockers(Step::Finalize).any(|finding| ABOUT_RELEASE.contains(&finding.check.id))
     }
 
     /// Returns true if a check was skipped because this input was not given.

@@ -8,7 +8,9 @@ use super::broker::{authorize, leave_zookeeper, set_quorum};
 use super::channel::add_inter_broker_settings;
 use super::draft::Draft;
 use super::principal::DECLARED_PRINCIPAL;
+use super::quorum::host_of;
 use super::{Cluster, FLAG, Voter};
+use crate::model::Model;
 
 /// Kafka's default log directory.
 const DEFAULT_DIRECTORY: &str = "/tmp/kafka-logs";
@@ -50,13 +52,19 @@ const SHARED_PREFIXES: [&str; 5] =
     ["zookeeper.", "confluent.authorizer.", "password.encoder.", "delegation.token.", "config.providers"];
 
 /// Returns the position of the broker on the host of a voter. Several voters on a host take its brokers in turn.
-pub(super) fn neighbor(brokers: &[&Properties], voter: &Voter, voters: &[Voter]) -> Option<usize> {
+pub(super) fn neighbor(
+    brokers: &[&Properties],
+    voter: &Voter,
+    voters: &[Voter],
+    model: Option<&Model>,
+) -> Option<usize> {
     let is_on = |broker: &Properties, is_same: &dyn Fn(&str) -> bool| {
         broker
             .advertised_listeners()
             .iter()
             .chain(&broker.bound_listeners())
             .any(|listener| is_same(listener.host))
+            || host_of(broker, model).is_some_and(is_same)
     };
     let on_host = |is_same: &dyn Fn(&str) -> bool| -> Vec<usize> {
         (0..brokers.len()).filter(|at| is_on(brokers[*at], is_same)).collect()
@@ -137,13 +145,6 @@ fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Clust
     let own = format!("{name}://{host}:{}", voter.port);
     draft.set("listeners", &own, "a controller has only the controller listener");
     if is_container {
-        // Images convert these variables only for nodes that advertise a TLS listener.
-        if broker.get("ssl.keystore.filename").is_some() {
-            draft.require(
-                Some("ssl.keystore.location"),
-                "the locations and passwords of the stores, instead of KAFKA_SSL_*_FILENAME".to_owned(),
-            );
-        }
         return draft.remove("advertised.listeners", "container images reject it on a controller");
     }
     let advertised = format!("{name}://{}:{}", voter.host, voter.port);

@@ -31,6 +31,7 @@ mod controller;
 mod draft;
 pub mod effective;
 mod from_dynamic;
+mod image_stores;
 mod jaas_files;
 pub(crate) mod kafka2;
 pub(crate) mod kerberos_rules;
@@ -193,6 +194,8 @@ pub struct Files {
     pub voters: Vec<Voter>,
     /// True if the controllers were proposed, and not given.
     pub is_proposed: bool,
+    /// True if they were proposed on hosts that do not exist.
+    pub has_invented_hosts: bool,
     /// The files, by phase and id.
     pub files: Vec<File>,
     /// Settings to add manually, because the input does not contain them, each with the nodes that need it.
@@ -270,17 +273,13 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     let planned: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
     let version = version(&nodes, &options.version)?;
     let taken = taken(&brokers, options.model);
-    let mut voters = options.controllers.clone();
-    if voters.is_empty() {
-        let lists = planned.iter().map(|node| node.list("controller.quorum.voters"));
-        let named = lists.flat_map(|list| list.into_iter().filter_map(|voter| voter.parse().ok()));
-        voters = named.collect::<BTreeSet<Voter>>().into_iter().collect();
-    }
+    let mut voters = given_voters(options, &planned);
     let bootstrap = planned.iter().find_map(|node| node.get("controller.quorum.bootstrap.servers"));
     let bootstrap = bootstrap.filter(|_| voters.is_empty()).map(str::to_owned);
     let is_proposed = voters.is_empty() && bootstrap.is_none();
+    let mut has_invented_hosts = false;
     if is_proposed {
-        voters = quorum::propose(&nodes, &taken);
+        quorum::Proposal { voters, has_invented_hosts } = quorum::propose(&nodes, options.model, &taken);
     }
     let ids = voters.iter().map(|voter| voter.id).chain(planned.iter().filter_map(|node| node.node_id()));
     if let Some(id) = ids.into_iter().find(|id| taken.contains(id)) {
@@ -290,11 +289,12 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     let cluster = Cluster { voters, bootstrap, channel, version, directory: options.directory.clone() };
     let originals: Vec<&Properties> = brokers.values().copied().collect();
     let peers = [nodes, planned.clone()].concat();
-    let mut controllers = controllers(&originals, &drafts, &planned, &cluster);
+    let mut controllers = controllers(&originals, &drafts, &planned, &cluster, options.model);
     let mut of_controllers: Vec<&mut Draft> = controllers.iter_mut().map(|(_, _, draft)| draft).collect();
     for draft in &mut of_controllers {
         cluster.channel.add_to(draft, &peers);
         from_dynamic::copy(draft, &dynamic(None));
+        image_stores::expand(draft, &cluster.channel.name);
     }
     let migrating =
         brokers.keys().zip(&drafts).map(|(id, draft)| broker::migrating(draft.clone(), *id, &cluster));
@@ -321,7 +321,24 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     files.sort_by_key(|file| (file.stage, file.id));
     require_separate(&files, &cluster.voters)?;
     let missing = missing(&files);
-    Ok(Files { version: cluster.version, voters: cluster.voters, is_proposed, files, missing })
+    Ok(Files {
+        version: cluster.version,
+        voters: cluster.voters,
+        is_proposed,
+        has_invented_hosts,
+        files,
+        missing,
+    })
+}
+
+/// Returns the voters in the options, or else in the files of planned controllers.
+fn given_voters(options: &ConfigOptions<'_>, planned: &[&Properties]) -> Vec<Voter> {
+    if !options.controllers.is_empty() {
+        return options.controllers.clone();
+    }
+    let entries = planned.iter().flat_map(|node| node.list("controller.quorum.voters"));
+    let voters: BTreeSet<Voter> = entries.filter_map(|voter| voter.parse().ok()).collect();
+    voters.into_iter().collect()
 }
 
 /// Returns the settings of a broker with those that the new files need from its dynamic config and its JAAS file.
@@ -355,6 +372,7 @@ fn controllers<'a>(
     drafts: &[Draft],
     planned: &[&'a Properties],
     cluster: &Cluster,
+    model: Option<&Model>,
 ) -> Vec<(i32, &'a Properties, Draft)> {
     let brokers: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
     let mut voters = cluster.voters.clone();
@@ -365,7 +383,7 @@ fn controllers<'a>(
         }));
     }
     let controller = |voter: &Voter| {
-        let neighbor = controller::neighbor(&brokers, voter, &voters);
+        let neighbor = controller::neighbor(&brokers, voter, &voters, model);
         let at = neighbor.unwrap_or_default();
         let (base, mut draft) = match planned.iter().find(|node| node.node_id() == Some(voter.id)) {
             Some(file) => (*file, controller::completed(file, brokers[at], cluster)),

@@ -4,9 +4,12 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
 
 use super::addresses::normalized;
+use super::effective::broker_id;
+use crate::model::Model;
 
 /// Voters of a proposed quorum.
 const PROPOSED: usize = 3;
@@ -57,28 +60,53 @@ pub fn list(voters: &[Voter]) -> String {
     voters.iter().map(Voter::to_string).collect::<Vec<_>>().join(",")
 }
 
-/// Proposes three controllers on the brokers' machines, with unused ids and ports.
-///
-/// Brokers in containers, and those without a host in their file, are skipped. If there is no host at all, the controllers get generated host
-/// names.
-pub(super) fn propose(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec<Voter> {
+/// Controllers that are proposed.
+pub(super) struct Proposal {
+    pub voters: Vec<Voter>,
+    /// True if no host of a broker is known, so that the controllers have generated names.
+    pub has_invented_hosts: bool,
+}
+
+/// Returns the host of a broker: from its file, or else from its registration in ZooKeeper.
+pub(super) fn host_of<'a>(broker: &'a Properties, model: Option<&'a Model>) -> Option<&'a str> {
+    if let Some(listener) = broker.address() {
+        return Some(listener.host);
+    }
+
+    let registration = model?.brokers.get(&broker_id(broker, model)?.to_string())?.as_ref().ok()?;
+    let endpoints = || {
+        registration
+            .endpoints
+            .iter()
+            .filter_map(|text| Listener::parse(text))
+            .filter(Listener::is_one_address)
+    };
+    let between_brokers = endpoints().find(|endpoint| endpoint.is_named(broker.inter_broker_listener()));
+    Some(between_brokers.or_else(|| endpoints().next())?.host)
+}
+
+/// Proposes three controllers on the brokers' machines, with unused ids and ports. Brokers in containers are skipped.
+pub(super) fn propose(brokers: &[&Properties], model: Option<&Model>, taken_ids: &BTreeSet<i32>) -> Proposal {
     let listeners = || {
         brokers.iter().flat_map(|broker| [broker.bound_listeners(), broker.advertised_listeners()].concat())
     };
     let mut ports: BTreeSet<(String, u16)> = BTreeSet::new();
     let mut hosts: Vec<String> = Vec::new();
     for broker in brokers.iter().filter(|broker| broker.variables().is_none()) {
-        if let Some(host) = broker.address().map(|listener| listener.host)
+        if let Some(host) = host_of(broker, model)
             && !hosts.iter().any(|known| known == host)
         {
             hosts.push(host.to_owned());
         }
     }
     let ids: Vec<i32> = (FIRST_ID..).filter(|id| !taken_ids.contains(id)).take(PROPOSED).collect();
-    if hosts.is_empty() {
+    let has_invented_hosts = hosts.is_empty();
+    if has_invented_hosts {
         hosts.extend(ids.iter().map(|id| format!("controller-{id}")));
     }
-    ids.into_iter()
+
+    let voters = ids
+        .into_iter()
         .zip(hosts.iter().cycle())
         .map(|(id, host)| {
             let is_free = |port: &u16| {
@@ -89,7 +117,8 @@ pub(super) fn propose(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec
             ports.insert((normalized(host), port));
             Voter { id, host: host.clone(), port }
         })
-        .collect()
+        .collect();
+    Proposal { voters, has_invented_hosts }
 }
 
 #[cfg(test)]
@@ -110,11 +139,11 @@ mod tests {
     fn proposal_avoids_used_ids_and_ports() {
         let files = ["listeners=P://localhost:9093", "listeners=P://localhost:9094"];
         let files = files.map(|text| Properties::parse("n", text.as_bytes()));
-        let voters = propose(&files.iter().collect::<Vec<_>>(), &BTreeSet::from([3001]));
+        let voters = propose(&files.iter().collect::<Vec<_>>(), None, &BTreeSet::from([3001])).voters;
         assert_eq!(list(&voters), "3002@localhost:9095,3003@localhost:9096,3004@localhost:9097");
         let files = ["a", "b", "c", "d"]
             .map(|host| Properties::parse("n", format!("advertised.listeners=P://{host}:9092").as_bytes()));
-        let voters = propose(&files.iter().collect::<Vec<_>>(), &BTreeSet::new());
+        let voters = propose(&files.iter().collect::<Vec<_>>(), None, &BTreeSet::new()).voters;
         assert_eq!(list(&voters), "3001@a:9093,3002@b:9093,3003@c:9093");
     }
 }

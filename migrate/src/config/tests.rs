@@ -269,6 +269,21 @@ fn controller_must_not_take_the_port_of_another_node() {
 }
 
 #[test]
+fn controller_in_a_container_gets_its_keystore_only_with_tls() {
+    for (protocol, location) in [("SSL", Some("/etc/kafka/secrets/one.jks")), ("PLAINTEXT", None)] {
+        let variables = format!(
+            "KAFKA_BROKER_ID=1\nKAFKA_ZOOKEEPER_CONNECT=zk:2181\nKAFKA_ADVERTISED_LISTENERS={protocol}://north:9092\n\
+             KAFKA_SECURITY_INTER_BROKER_PROTOCOL={protocol}\nKAFKA_SSL_KEYSTORE_FILENAME=one.jks\n"
+        );
+        let brokers = [Properties::of_variables("one", kr_text::env_file::parse(&variables))];
+
+        let files = with_voters(&brokers, "3001@c1:9093", None).unwrap();
+        let controller = file(&files, "B-controllers/controller-3001.properties");
+        assert_eq!(controller.get("ssl.keystore.location"), location);
+    }
+}
+
+#[test]
 fn unresolved_protocol_is_not_taken_for_plaintext() {
     let mut broker = secured(1);
     broker.set(PROTOCOL_MAP, "${env:MAP}", None);

@@ -13,7 +13,7 @@ use super::progress_checks::{
     BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_QUORUM, NOT_REGISTERED, ProgressCheck,
 };
 use super::{Assessment, Facts, ZooKeeper, list, wrong_steps};
-use crate::checks::{Finding, MAX_IDLE_MS, Mark};
+use crate::checks::{ABOUT_RELEASE, Finding, MAX_IDLE_MS, Mark};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::Migration;
 use crate::timeline::{Phase, Step};
@@ -150,7 +150,10 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
             *more += 1;
             continue;
         }
-        let urgency = if finding.severity() == Severity::Blocker { Urgency::Stuck } else { Urgency::Notice };
+        // An old cluster is healthy as long as its migration has not begun.
+        let awaits_upgrade = assessment.phase == Some(Phase::ZooKeeper) && ABOUT_RELEASE.contains(&check.id);
+        let is_stuck = finding.severity() == Severity::Blocker && !awaits_upgrade;
+        let urgency = if is_stuck { Urgency::Stuck } else { Urgency::Notice };
         let what = format!("{}: {} {}", check.title, symptom.subject, symptom.evidence);
         found.push((Trouble::new(urgency, check.id, what, finding.fix()), 0));
     }

@@ -5,6 +5,7 @@ use kr_kafka::listener::Listener;
 use kr_kafka::properties::has_placeholder;
 
 use super::Cluster;
+use super::machines::{Layout, Machines};
 use crate::config::effective::ENCODER_SECRET;
 use crate::config::{File, Stage};
 
@@ -25,6 +26,8 @@ pub struct Access {
     pub waivers: Option<String>,
     /// Further words for the checks and gates.
     pub check_options: Vec<String>,
+    /// Users, paths and services on the machines.
+    pub machines: Machines,
 }
 
 /// Options for connections to the brokers.
@@ -82,8 +85,8 @@ pub struct Variables {
     pub replaced_files: String,
     /// Names of the nodes that share a host with another node of the same role, separated by spaces.
     pub colocated_nodes: String,
-    /// Name of the brokers' systemd service.
-    pub broker_service: String,
+    /// Users, paths and services on the machines.
+    pub layout: Layout,
     /// Options as typed, completed from the generated files.
     pub access: Access,
 }
@@ -98,7 +101,7 @@ impl Cluster<'_> {
         Variables {
             replaced_files: format!("{}/replaced", self.directory.trim_end_matches('/')),
             colocated_nodes: colocated.join(" "),
-            broker_service: if self.is_confluent_server() { "confluent-server" } else { "kafka" }.to_owned(),
+            layout: self.layout(),
             zookeeper: zookeeper.unwrap_or_default().to_owned(),
             controllers: self.addresses(Stage::Controllers),
             controller_nodes: self.of(Stage::Controllers).map(super::name).collect::<Vec<_>>().join(" "),

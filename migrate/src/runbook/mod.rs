@@ -18,6 +18,7 @@ use crate::timeline::{self, Phase};
 
 mod access;
 mod lost;
+mod machines;
 mod old_folders;
 mod plan;
 mod playbook;
@@ -30,6 +31,7 @@ pub mod text;
 
 pub use access::{Access, BrokerAccess, Variables, ZooKeeperAccess};
 pub use lost::{Lost, only_in_kraft};
+pub use machines::{ControllerPaths, Layout, Machines};
 pub use old_folders::{has_only_old_folders, link_old_folders};
 pub use plan::plan;
 pub use playbook::playbook;
@@ -209,18 +211,25 @@ impl<'a> Cluster<'a> {
 
     /// Returns true if another node with the same role runs on the host of a node.
     fn is_colocated(&self, file: &File) -> bool {
-        let host = |file| normalized_host(&self.address(file).0);
-        self.of(file.stage).any(|other| other.id != file.id && host(other) == host(file))
+        self.of(file.stage).any(|other| other.id != file.id && self.host(other) == self.host(file))
+    }
+
+    /// Returns the host of a node in a form for comparisons.
+    fn host(&self, file: &File) -> String {
+        normalized_host(&self.address(file).0)
     }
 
     /// Returns the command that tests the access to the nodes of a phase before a step changes the first one.
     fn require_access(&self, goal: Goal, stage: Stage) -> Instruction {
-        let action = match goal {
-            Goal::Controllers => "start",
-            Goal::Handover => "stop",
-            _ => "restart",
-        };
+        let action = if goal == Goal::Handover { "stop" } else { "restart" };
         run(format!("require_access {} {action} {}", goal.name(), self.names_and_hosts(stage)))
+    }
+
+    /// Returns the command that calls a function to test the access to all nodes, before the migration begins.
+    fn probe_all(&self, function: &str) -> Instruction {
+        let controllers = self.names_and_hosts(Stage::Controllers);
+        let brokers = self.names_and_hosts(Stage::Migrate);
+        run(format!("{function} {} start {controllers} restart {brokers}", Goal::Controllers.name()))
     }
 
     /// Returns the command that starts the nodes of a phase that are down.
@@ -259,11 +268,15 @@ fn name(file: &File) -> String {
     format!("{role}-{}", file.id)
 }
 
-/// Returns the directory with the metadata log of a controller, as an argument for the script's functions.
-fn storage(file: &File) -> String {
+/// Returns the directory with the metadata log of a controller.
+fn storage_directory(file: &File) -> &str {
     let directories = ["metadata.log.dir", "log.dirs", "log.dir"].map(|key| file.properties.list(key));
-    let directory = directories.iter().flatten().next().copied().unwrap_or("/tmp/kafka-logs");
-    quoted(directory.trim_end_matches('/'))
+    directories.iter().flatten().next().copied().unwrap_or("/tmp/kafka-logs").trim_end_matches('/')
+}
+
+/// Returns that directory as an argument for the script's functions.
+fn storage(file: &File) -> String {
+    quoted(storage_directory(file))
 }
 
 /// Returns the commands that delete what a migration keeps in ZooKeeper, if the gate allows it.

@@ -110,6 +110,7 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
         ),
         run("judge check"),
         run("judge dry-run"),
+        cluster.probe_all("try_access"),
         cluster.compare_brokers(),
         run(TRY_ZOOKEEPER_SHELL),
     ];
@@ -132,7 +133,7 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
             "each controller needs a service, with the JAAS file of the brokers if they have one; a prepared folder has \
         examples in services/",
         ),
-        cluster.require_access(Goal::Controllers, Stage::Controllers),
+        cluster.probe_all("require_access"),
         cluster.compare_brokers(),
     ];
     for file in cluster.of(Stage::Controllers) {

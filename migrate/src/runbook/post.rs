@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use super::lost::image;
 use super::route::LAST_LEVEL;
-use crate::checks::{Answer, Facts, MAX_IDLE_MS, all};
+use crate::checks::{Answer, Facts, MAX_IDLE_MS, all, locked_out_clients};
 use crate::model::Model;
 use crate::source::kafka::Mode;
 use crate::source::log_facts::{LogFacts, Migration};
@@ -35,7 +35,7 @@ const MIN_SEGMENT_BYTES: i64 = 1024 * 1024;
 /// Settings whose default changes in 4.0, with the old and the new value.
 const DEFAULTS: [(&str, &str, &str); 3] = [
     ("num.recovery.threads.per.data.dir", "1", "2"),
-    ("log.message.timestamp.after.max.ms", "none", "1 hour"),
+    ("log.message.timestamp.after.max.ms", "none", "1 hour, beyond which records are rejected,"),
     ("remote.log.manager.thread.pool.size", "10", "2"),
 ];
 
@@ -68,6 +68,14 @@ pub fn left(facts: &Facts<'_>) -> Vec<CleanupStep> {
     found.extend(defaults(facts.properties));
     if let Some(log) = facts.metadata_log {
         found.extend(of_log(log));
+    }
+    for symptom in locked_out_clients(facts) {
+        found.push(to_do(
+            Severity::Warning,
+            symptom.subject,
+            symptom.evidence,
+            symptom.fix.unwrap_or_default(),
+        ));
     }
     // Clients and Java, from the nodes' logs.
     for check in all().filter(|check| check.rule.step == Step::Later && ["V08", "V10"].contains(&check.id)) {

@@ -9,7 +9,7 @@ use kr_text::escape::escape;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::checks::{Facts, Software};
+use crate::checks::{Facts, Software, locked_out_clients};
 use crate::config::{FLAG, PROTOCOL_VERSION, kafka2};
 use crate::source::kafka::Mode;
 use crate::source::log_facts::{LogFacts, Migration};
@@ -22,6 +22,10 @@ const WITH_ZOOKEEPER_3_5: (u16, u16) = (2, 4);
 pub(super) const LAST_LEVEL: i16 = 21;
 const RESTART_BROKERS: &str =
     "restart the brokers one at a time; after each, run `kr wait --for isr-full --timeout 30m`";
+
+/// The versions of other clients are those for which KIP-896 has chosen the oldest requests of Kafka 4.
+const OLD_CLIENTS: &str = "upgrade Java clients before 2.1, librdkafka before 1.8.2, KafkaJS before 1.15, kafka-python before \
+    2.0.2, and clients that are set to a protocol before Kafka 2.1; replace MirrorMaker 1, which Kafka 4 no longer has";
 
 /// Position of a cluster on its way to Kafka 4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -80,7 +84,7 @@ impl Route {
         let (position, steps) = if level > Some(LAST_LEVEL) {
             (RoutePosition::Done, Vec::new())
         } else if is_kafka_4 || log.is_some_and(|log| log.migration == Some(Migration::Post)) {
-            (RoutePosition::UpgradeToKafka4, to_kafka_4(&software))
+            (RoutePosition::UpgradeToKafka4, to_kafka_4(facts, &software))
         } else if !has_begun && needs_kafka_3(facts, &software) {
             (RoutePosition::UpgradeToKafka3, to_kafka_3(facts, &software))
         } else {
@@ -136,7 +140,8 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
         advice: format!("when the cluster works well, raise the protocol version, which rules out a downgrade, and {RESTART_BROKERS}"),
         settings: vec![format!("every broker: {PROTOCOL_VERSION}=3.9")],
     });
-    let option = if facts.release.is_some() { ", with the new release in --release" } else { "" };
+    let is_option_outdated = facts.release.is_some() && software.line < Some(BRIDGE);
+    let option = if is_option_outdated { ", with the new release in --release" } else { "" };
     steps.push(step(format!("copy the files of the brokers again, and repeat this command{option}")));
     steps
 }
@@ -172,14 +177,17 @@ fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     quotas.chain(Some(UpgradeStep { advice, settings }).filter(|step| !step.settings.is_empty())).collect()
 }
 
-fn to_kafka_4(software: &Software) -> Vec<UpgradeStep> {
+fn to_kafka_4(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     let release = if software.is_confluent { "Confluent Platform 8" } else { "Kafka 4" };
     let mut steps = Vec::new();
     if software.line <= Some(BRIDGE) {
+        steps.push(step("solve the warnings of `kr migrate post`"));
+        steps.push(step(OLD_CLIENTS));
+        for symptom in locked_out_clients(facts) {
+            let fix = symptom.fix.unwrap_or_default();
+            steps.push(step(format!("with {}, {}: {fix}", symptom.subject, symptom.evidence)));
+        }
         steps.extend([
-            step(
-                "solve the warnings of `kr migrate post`, and upgrade clients that are older than Kafka 2.1",
-            ),
             step("provide Java 17 or newer on all nodes, and convert their log4j.properties to Log4j 2"),
             step(format!(
                 "install {release}, and restart the controllers one at a time; after each, run \

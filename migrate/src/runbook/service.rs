@@ -1,6 +1,6 @@
 //! Example systemd services for the controllers, with the names and files that the scripts use.
 //!
-//! They contain no text from the cluster. The operator adapts the user and the paths, and installs them.
+//! They contain no text from the cluster. The operator installs them.
 
 use super::Cluster;
 use crate::config::{File, Stage};
@@ -13,28 +13,32 @@ pub fn controller_services(cluster: &Cluster<'_>) -> Vec<(String, String)> {
 }
 
 fn service(cluster: &Cluster<'_>, file: &File) -> (String, String) {
-    let suffix = if cluster.is_colocated(file) { format!("-{}", file.id) } else { String::new() };
+    let layout = cluster.layout();
+    let name = cluster.for_node(file, &layout.controller_service);
+    let settings = cluster.for_node(file, &layout.controller_file);
+    let logs = cluster.for_node(file, "/var/log/kafka/controller");
+    let user = layout.given.service_user.as_deref().unwrap_or("kafka");
+
     let has_login = cluster.access.zookeeper.jaas.is_some() || file.properties.is_true("zookeeper.set.acl");
     let comment = if has_login { "" } else { "#" };
-    let program = if cluster.is_confluent_server() {
-        "/usr/bin/kafka-server-start"
-    } else {
-        "/opt/kafka/bin/kafka-server-start.sh"
-    };
+    let ending = if cluster.is_confluent_server() { "" } else { ".sh" };
+    let program = format!("{}/bin/kafka-server-start{ending}", layout.kafka_home);
+    let (directory, _) = settings.rsplit_once('/').unwrap_or_default();
+
     let text = format!(
-        "# Example. Take the user and the paths from the service of your brokers, then copy this file to
-# /etc/systemd/system on the host of the controller. Do not start it: plan.sh formats the storage first.
+        "# Example. Compare it with the service of your brokers, copy it to /etc/systemd/system on the host of the controller,
+# and run `systemctl enable {name}`. Do not start it: plan.sh formats the storage first.
 [Unit]
 Description=Kafka KRaft controller
 Wants=network-online.target
 After=network-online.target
 
 [Service]
-User=kafka
-Environment=LOG_DIR=/var/log/kafka/controller{suffix}
+User={user}
+Environment=LOG_DIR={logs}
 # The JAAS file of the brokers, which has the login for ZooKeeper.
-{comment}Environment=KAFKA_OPTS=-Djava.security.auth.login.config=/etc/kafka/jaas.conf
-ExecStart={program} /etc/kafka/controller{suffix}.properties
+{comment}Environment=KAFKA_OPTS=-Djava.security.auth.login.config={directory}/jaas.conf
+ExecStart={program} {settings}
 SuccessExitStatus=143
 Restart=on-failure
 LimitNOFILE=100000
@@ -43,5 +47,5 @@ LimitNOFILE=100000
 WantedBy=multi-user.target
 "
     );
-    (format!("kafka-controller{suffix}.service"), text)
+    (format!("{name}.service"), text)
 }

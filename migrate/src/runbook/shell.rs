@@ -6,9 +6,11 @@ use std::fmt::Write as _;
 
 use kr_text::shell::quoted;
 
+use super::machines::{ControllerPaths, Layout};
 use super::{Access, Variables};
 
 const MACHINES: &str = include_str!("shell/machines.sh");
+const PROBES: &str = include_str!("shell/probes.sh");
 const CONNECTIONS: &str = include_str!("shell/connections.sh");
 const STEPS: &str = include_str!("shell/steps.sh");
 const CHANGES: &str = include_str!("shell/changes.sh");
@@ -20,10 +22,58 @@ const OWN_FUNCTIONS: &str = "\
 
 /// Returns the definitions of all variables and functions.
 pub(super) fn definitions(variables: &Variables) -> String {
-    let [machines, connections, steps, changes] =
-        [MACHINES, CONNECTIONS, STEPS, CHANGES].map(without_lint_directives);
-    let (cluster, credentials) = (cluster(variables), credentials(&variables.access));
-    [machines, cluster, credentials, connections, steps, changes, OWN_FUNCTIONS.to_owned()].join("\n")
+    let parts = [
+        layout(&variables.layout),
+        without_lint_directives(MACHINES),
+        without_lint_directives(PROBES),
+        cluster(variables),
+        credentials(&variables.access),
+        without_lint_directives(CONNECTIONS),
+        without_lint_directives(STEPS),
+        without_lint_directives(CHANGES),
+        OWN_FUNCTIONS.to_owned(),
+    ];
+    parts.join("\n")
+}
+
+/// Returns a variable that the environment can override.
+fn overridable(name: &str, value: Option<&str>) -> String {
+    format!("{name}=${{{name}-{}}}\n", value.map(quoted).unwrap_or_default())
+}
+
+fn layout(layout: &Layout) -> String {
+    let mut text = String::from(
+        "# The machines, from the options of `kr migrate prepare`. The environment takes precedence. {id} is the id of a node.\n",
+    );
+    for (name, value) in [
+        ("SSH_USER", layout.given.ssh_user.as_deref()),
+        ("SERVICE_USER", layout.given.service_user.as_deref()),
+        ("REMOTE_KAFKA_HOME", Some(&layout.kafka_home)),
+        ("BROKER_SETTINGS", Some(&layout.broker_file)),
+        ("CONTROLLER_SETTINGS", Some(&layout.controller_file)),
+        ("BROKER_SERVICE", Some(&layout.broker_service)),
+        ("CONTROLLER_SERVICE", Some(&layout.controller_service)),
+        ("HAS_CONTAINERS", layout.has_containers.then_some("1")),
+    ] {
+        text.push_str(&overridable(name, value));
+    }
+
+    text.push_str("# The directory of each controller's metadata log, and its keystores and truststores.\n");
+    text.push_str(&table("storage", layout, |paths| std::slice::from_ref(&paths.storage)));
+    text.push_str(&table("stores", layout, |paths| &paths.stores));
+    text
+}
+
+/// Returns a function that prints paths of the controller in its argument, one per line.
+fn table(function: &str, layout: &Layout, select: fn(&ControllerPaths) -> &[String]) -> String {
+    let mut text = format!("{function}() {{\n  case $1 in\n");
+    for controller in &layout.controllers {
+        let paths: Vec<String> = select(controller).iter().map(|path| quoted(path)).collect();
+        if !paths.is_empty() {
+            let _ = writeln!(text, "    {}) printf '%s\\n' {} ;;", controller.node, paths.join(" "));
+        }
+    }
+    text + "    *) ;;\n  esac\n}\n"
 }
 
 fn without_lint_directives(text: &str) -> String {
@@ -44,7 +94,6 @@ fn cluster(variables: &Variables) -> String {
         ("KRAFT_FILES", &variables.kraft_files),
         ("REPLACED_FILES", &variables.replaced_files),
         ("COLOCATED_NODES", &variables.colocated_nodes),
-        ("BROKER_SERVICE", &variables.broker_service),
     ] {
         let _ = writeln!(text, "{name}={}", quoted(value));
     }
@@ -73,7 +122,7 @@ fn credentials(access: &Access) -> String {
         ("WITHOUT", &None),
         ("UNSAFE", &None),
     ] {
-        let _ = writeln!(text, "{name}=${{{name}-{}}}", value.as_deref().map(quoted).unwrap_or_default());
+        text.push_str(&overridable(name, value.as_deref()));
     }
     let words = |words: &[String]| words.iter().map(|word| format!(" {}", quoted(word))).collect::<String>();
     let _ = writeln!(text, "with_client_options() {{ kr \"$@\"{}; }}", words(&brokers.options));
@@ -86,16 +135,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cluster_id_stays_one_word_in_the_remote_shell() {
+    fn words_stay_whole_in_the_remote_shell() {
         let id = "a'; echo $(echo b)";
         // Like ssh, this function passes the words after the host to a shell.
-        let ssh = r#"ssh() { shift 3; sh -c "printf '[%s]' $*"; }"#;
-        let script = format!("{MACHINES}{ssh}\nformat controller-1 host {} 3.9", quoted(id));
+        let ssh = r#"ssh() { shift 2; sh -c "$*"; }"#;
+        let script =
+            format!("{MACHINES}{ssh}\nrun_as host \"$(id -un)\" printf '[%s]' {} '' 3.9", quoted(id));
         let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
-        let words = String::from_utf8(output.stdout).unwrap();
-        assert!(
-            words.starts_with(&format!("[format][--cluster-id={id}][--release-version][3.9]")),
-            "{words}"
-        );
+        assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("[{id}][][3.9]"));
     }
 }

@@ -15,11 +15,12 @@ use super::finding::SkippedChecks;
 use super::folder::without_folder;
 use super::inputs::{InputArgs, Inputs};
 use super::plan::Planner;
+use super::readiness::{Obstacle, Readiness};
 use super::runbook::RunbookArgs;
 use crate::commands::prelude::*;
 
 const HELP: &str =
-    "The cluster is READY if ZooKeeper and the files of the brokers were read, and `kr migrate check` finds no blocker and
+    "The cluster is READY if its release and hosts are known, ZooKeeper and the files of the brokers were read, and `kr migrate check` finds no blocker and
 no error in them or in the files that are derived from them. Durations are estimates. With --logs, they are based on
 restarts of the brokers that the logs contain.
 
@@ -48,18 +49,6 @@ pub struct BriefArgs {
     pub(super) inputs: InputArgs,
     #[command(flatten)]
     pub(super) runbook: RunbookArgs,
-}
-
-/// Answer to the question of whether the migration can begin.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Readiness {
-    /// ZooKeeper and the files of the brokers were read, and there is no blocker and no error.
-    Ready,
-    /// There is a blocker or an error.
-    NotReady,
-    /// ZooKeeper or the files of the brokers were not read completely.
-    Unknown,
 }
 
 /// A phase of the migration.
@@ -138,18 +127,25 @@ pub(super) struct Brief {
     skipped: Vec<SkippedChecks>,
     /// Parts of the cluster that were not examined.
     not_examined: BTreeSet<&'static str>,
+    /// Main reason for the verdict; null if it is `ready`.
+    obstacle: Option<Obstacle>,
 }
 
 impl Brief {
     /// Summarizes a verdict and a plan.
-    pub(super) fn of(inputs: &Inputs, verdict: &Verdict, runbook: Option<Runbook>) -> Self {
+    pub(super) fn of(
+        inputs: &Inputs,
+        verdict: &Verdict,
+        runbook: Option<Runbook>,
+        obstacle: Option<Obstacle>,
+    ) -> Self {
         let is_measured = runbook.as_ref().is_some_and(|runbook| runbook.is_measured);
         let phases: Vec<Phase> =
             runbook.into_iter().flat_map(|runbook| runbook.steps).map(Phase::from).collect();
         // Findings that only apply after the migration do not count against it.
         let open = || verdict.at_least(Severity::Warning, Step::Finalize);
         let waived = verdict.findings.iter().filter(|finding| finding.waived.is_some());
-        let readiness = Readiness::of(verdict);
+        let readiness = Obstacle::readiness(obstacle);
         let dump = inputs.zookeeper.as_ref().map(|(dump, _)| dump);
         let exported = dump
             .filter(|dump| dump.taken_ms > 0)
@@ -171,6 +167,7 @@ impl Brief {
             stopped_topics: stopped_topics(verdict),
             skipped: SkippedChecks::of(verdict, Step::Finalize),
             not_examined: not_examined(verdict),
+            obstacle,
         }
     }
 
@@ -187,12 +184,14 @@ impl Brief {
             ("duration", self.duration()),
         ]);
         page.gap();
-        page.line(match self.verdict {
-            Readiness::Ready => "READY: nothing that was examined stands in the way",
-            Readiness::NotReady => "NOT READY: the problems below must be solved first",
-            Readiness::Unknown => {
+        page.line(match self.obstacle {
+            None => "READY: nothing that was examined stands in the way",
+            Some(Obstacle::Upgrade) => "NOT READY: the cluster must be upgraded to Kafka 3.9 first",
+            Some(Obstacle::Findings) => "NOT READY: the problems below must be solved first",
+            Some(Obstacle::UnreadZookeeper | Obstacle::UnreadFiles) => {
                 "UNKNOWN: the metadata and the configuration files must both be examined first"
             }
+            Some(missing @ (Obstacle::UnknownRelease | Obstacle::UnknownHosts)) => missing.advice(),
         });
         let of_severity = |severity| self.risks.iter().filter(move |risk| risk.severity == severity);
         write_risks(
@@ -270,22 +269,6 @@ impl Item for Brief {
 
 published!(Brief, "migrate brief");
 
-impl Readiness {
-    /// Returns the answer that follows from a verdict.
-    pub(super) fn of(verdict: &Verdict) -> Self {
-        if verdict.at_least(Severity::Error, Step::Finalize).next().is_some() {
-            Self::NotReady
-        } else if verdict.lacks(Input::ZooKeeper)
-            || verdict.lacks(Input::Properties)
-            || !verdict.unread.is_empty()
-        {
-            Self::Unknown
-        } else {
-            Self::Ready
-        }
-    }
-}
-
 impl From<runbook::Step> for Phase {
     fn from(step: runbook::Step) -> Self {
         Self { phase: step.label, title: step.title, minutes: step.minutes, way_back: step.way_back }
@@ -315,13 +298,15 @@ pub async fn run(args: &BriefArgs, context: &mut Context) -> Result<Exit, CliErr
     let planner = Planner::derive(&args.inputs, &args.runbook, &inputs, context).await;
     let derived = planner.as_ref().ok().map(|planner| &planner.files);
     let verdict = inputs.verdict_of(&checks::all().collect::<Vec<_>>(), derived);
+    let obstacle = Obstacle::of(&inputs, &verdict, derived);
+
     let runbook = match planner {
         Ok(planner) => Some(planner.plan(&inputs, &verdict)),
         // The page gives the reason why there is no plan yet.
         Err(_) if inputs.properties.is_empty() || verdict.blockers(Step::Finalize).next().is_some() => None,
         Err(error) => return Err(error),
     };
-    let brief = Brief::of(&inputs, &verdict, runbook);
+    let brief = Brief::of(&inputs, &verdict, runbook, obstacle);
     let is_ready = brief.is_ready;
     let exit = context.show(&Report::of(vec![brief]))?;
     Ok(if is_ready { exit } else { Exit::CONDITION })

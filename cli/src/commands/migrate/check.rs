@@ -8,6 +8,7 @@ use kr_migrate::timeline::Step;
 use super::finding::{Finding, MigrationCheckRow, Until, note_skipped};
 use super::folder;
 use super::inputs::InputArgs;
+use super::readiness::note_assumptions;
 use super::report::{self, CheckResult, Form};
 use super::route::note_route;
 use super::source::HEADING;
@@ -119,6 +120,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     let exit = context.show(&Report::of(found))?;
     note_skipped(&verdict, context);
     if args.only.is_empty() {
+        note_assumptions(&inputs, context);
         note_route(&inputs.route(), context);
     }
     let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();

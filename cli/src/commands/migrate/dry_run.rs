@@ -12,6 +12,7 @@ use kr_migrate::timeline::Step;
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::folder;
 use super::inputs::InputArgs;
+use super::readiness::note_assumptions;
 use super::route::note_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
@@ -192,6 +193,7 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     let run = DryRun::of(&conversion, &inputs.verdict(), source.zxid, inputs.is_sample);
     let end = run.end;
     let exit = context.show(&Report::of(vec![run]))?;
+    note_assumptions(&inputs, context);
     note_route(&inputs.route(), context);
     if let Some(path) = &args.out {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);

@@ -20,11 +20,11 @@ use kr_migrate::source::kafka::KafkaNode;
 use kr_migrate::source::metadata_log::MetadataLog;
 use kr_text::causes::with_causes;
 
-use super::config::ControllerLayoutArgs;
 use super::evidence::{Evidence, EvidenceArgs};
 use super::folder::{FolderArg, FolderOptions, OpenFolder, OptionValues, Reach};
 use super::metadata::MetadataArgs;
 use super::properties::{PropertiesArgs, read_nodes};
+use super::runbook::RunbookArgs;
 use super::source::{self, HEADING, SourceArgs, TargetArgs};
 use super::{nodes, sample, waivers};
 use crate::commands::prelude::*;
@@ -92,19 +92,21 @@ pub(super) struct Inputs {
 }
 
 impl InputArgs {
-    /// Replaces the folder, if there is one, by the arguments that it stands for. Returns the layout of its controllers.
+    /// Replaces the folder, if there is one, by the arguments that it stands for. Returns those of its runbooks.
     ///
     /// Returns an error if the folder cannot be read.
     pub(super) fn resolve_folder(
         &mut self,
         reach: Reach,
         context: &mut Context,
-    ) -> Result<Option<ControllerLayoutArgs>, CliError> {
-        let Some(FolderOptions { inputs, layout, .. }) = self.folder.resolve(reach, context)? else {
+    ) -> Result<Option<RunbookArgs>, CliError> {
+        let Some(FolderOptions { inputs, layout, machines, .. }) = self.folder.resolve(reach, context)?
+        else {
             return Ok(None);
         };
         *self = inputs;
-        Ok(Some(layout))
+        let files = self.open_folder.as_ref().map(|open| open.folder.absolute(context).display().to_string());
+        Ok(files.map(|files| RunbookArgs { layout, files, machines }))
     }
 
     /// Makes the embedded sample the input.
@@ -325,6 +327,13 @@ impl Inputs {
             None => Verdict::before_upgrade(&self.facts(), checks)
                 .unwrap_or_else(|| Verdict::of_checks(&self.facts(), checks.iter().copied())),
         }
+    }
+
+    /// Returns true if the folder has proposed controllers, although it knows no host for them.
+    pub(super) fn folder_has_invented_hosts(&self) -> bool {
+        let files =
+            self.folder.as_ref().and_then(|open| self.derive(&open.sources, &open.folder.stored.options));
+        files.is_some_and(|files| files.has_invented_hosts)
     }
 
     /// Prints the next step in the repair of the sample. Prints nothing for a real cluster.

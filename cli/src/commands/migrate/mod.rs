@@ -14,6 +14,7 @@ mod finding;
 mod folder;
 mod gate;
 mod inputs;
+mod machines;
 mod metadata;
 mod nightly;
 mod nodes;
@@ -21,6 +22,7 @@ mod plan;
 mod post;
 mod prepare;
 mod properties;
+mod readiness;
 mod recovery;
 mod rehearsal_error;
 mod rehearse;
@@ -38,13 +40,33 @@ mod watch;
 mod zookeeper;
 
 use self::folder::Reach;
-use self::runbook::RunbookArgs;
 use crate::commands::prelude::*;
 use crate::dev_clusters::ClusterFromMetadata;
 
-/// Verbs of `kr migrate`: the main steps in the order of use, then the others.
+/// Verbs of `kr migrate`: those that every migration needs, then the others.
 #[derive(Debug, Subcommand)]
 pub enum MigrateCommand {
+    /// Store the inputs in a folder, and write the files, the scripts and the brief
+    ///
+    /// Reads the files of the brokers and the metadata in ZooKeeper, and writes the configuration of each node for
+    /// each phase. Then it runs the checks and prints a verdict, such as READY. Most other verbs take the folder in
+    /// place of the inputs.
+    Prepare(prepare::PrepareArgs),
+    /// Show the current phase, the next step and any problems
+    ///
+    /// Detects the phase from ZooKeeper and from the brokers and controllers that you specify. Raises an alarm if
+    /// metadata is about to be lost. Use --wait to wait for a phase in a script.
+    Status(status::StatusArgs),
+    /// List the cleanup after the migration
+    ///
+    /// Looks for leftovers, such as obsolete settings in the files of the nodes and Kafka's nodes in ZooKeeper.
+    /// Prints a suggested action for each one, and removes nothing.
+    Post(post::PostArgs),
+    /// Find problems that would make the migration fail
+    ///
+    /// Examines the metadata in ZooKeeper, the files of the nodes and any other inputs that you specify. Each
+    /// finding has a check number, a severity and a suggested fix. Checks that lack their input are skipped.
+    Check(check::CheckArgs),
     /// Convert the metadata as Kafka would, without writing to the cluster
     ///
     /// Reads the metadata in ZooKeeper and converts it to KRaft records in memory. Shows whether the migration
@@ -52,17 +74,6 @@ pub enum MigrateCommand {
     /// it without a cluster.
     #[command(alias = "dryrun")]
     DryRun(dry_run::DryRunArgs),
-    /// Store the inputs in a folder, and write the files, the scripts and the brief
-    ///
-    /// Reads the files of the brokers and the metadata in ZooKeeper, and writes the configuration of each node for
-    /// each phase. Then it runs the checks and prints a verdict, such as READY. Most other verbs take the folder in
-    /// place of the inputs.
-    Prepare(prepare::PrepareArgs),
-    /// Find problems that would make the migration fail
-    ///
-    /// Examines the metadata in ZooKeeper, the files of the nodes and any other inputs that you specify. Each
-    /// finding has a check number, a severity and a suggested fix. Checks that lack their input are skipped.
-    Check(check::CheckArgs),
     /// Try the migration on this machine, without data
     ///
     /// Starts a local cluster with the converted metadata, so that you can test your tools against it. This needs
@@ -74,22 +85,12 @@ pub enum MigrateCommand {
     /// before every change. A gate changes nothing.
     #[command(subcommand)]
     Gate(gate::GateCommand),
-    /// Show the current phase, the next step and any problems
-    ///
-    /// Detects the phase from ZooKeeper and from the brokers and controllers that you specify. Raises an alarm if
-    /// metadata is about to be lost. Use --wait to wait for a phase in a script.
-    Status(status::StatusArgs),
     /// Compare ZooKeeper with the metadata log of the controllers
     ///
     /// During dual write, the controllers also write metadata changes to ZooKeeper, and a rollback depends on that
     /// copy. This command lists the differences between the two. Run it after the copy and before you finalize the
     /// migration.
     Verify(verify::VerifyArgs),
-    /// List the cleanup after the migration
-    ///
-    /// Looks for leftovers, such as obsolete settings in the files of the nodes and Kafka's nodes in ZooKeeper.
-    /// Prints a suggested action for each one, and removes nothing.
-    Post(post::PostArgs),
     /// Write the server.properties of every node for every phase, and explain each change
     ///
     /// Derives the files of the controllers and the brokers from the brokers' current settings. Writes them only
@@ -152,9 +153,9 @@ impl MigrateCommand {
             Self::Post(args) => return args.resolve_folder(context),
             _ => return Ok(()),
         };
-        let layout = inputs.resolve_folder(reach, context)?;
-        if let (Some(runbook), Some(layout), Some(open)) = (runbook, layout, &inputs.open_folder) {
-            *runbook = RunbookArgs { layout, files: open.folder.absolute(context).display().to_string() };
+        let stored = inputs.resolve_folder(reach, context)?;
+        if let (Some(runbook), Some(stored)) = (runbook, stored) {
+            *runbook = stored;
         }
         Ok(())
     }

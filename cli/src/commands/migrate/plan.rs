@@ -111,6 +111,7 @@ impl<'a> Planner<'a> {
         let access = Access {
             waivers: waivers.as_ref().map(|path| path.display().to_string()),
             check_options,
+            machines: args.machines.machines(),
             ..AccessArgs { source, target, metadata }.access(&files, context)
         };
         Self { files, args, access }

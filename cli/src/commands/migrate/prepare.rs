@@ -12,13 +12,15 @@ use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 use kr_text::list::comma_separated;
 
-use super::brief::{Brief, Readiness};
+use super::brief::Brief;
 use super::config::{ControllerLayoutArgs, contents, create_files};
 use super::finding::Finding;
 use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, Reach, select_brokers};
 use super::inputs::{InputArgs, Inputs, ZooKeeperData};
+use super::machines::MachineArgs;
 use super::plan::Planner;
 use super::properties::open_node;
+use super::readiness::{Obstacle, Readiness, note_assumptions};
 use super::route::write_route;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
@@ -43,6 +45,7 @@ Examples:
   kr migrate prepare --sample
   kr migrate prepare migration --properties 'brokers/*' --zookeeper zk1:2181/kafka --voters 3001@c1:9093,3002@c2:9093,3003@c3:9093
   kr migrate prepare migration -c prod --zk-jaas kafka-jaas.conf --waivers waivers.toml
+  kr migrate prepare migration --service-user cp-kafka --broker-file /opt/kafka/config/server.properties
   kr migrate prepare migration
 
 Exit code 3 means that a problem must be solved first, or that too little was read to decide.";
@@ -66,6 +69,8 @@ pub struct PrepareArgs {
     sample: bool,
     #[command(flatten)]
     layout: ControllerLayoutArgs,
+    #[command(flatten)]
+    machines: MachineArgs,
 }
 
 /// Folder of a migration, with its verdict.
@@ -87,6 +92,8 @@ struct PreparedFolder {
     route: Route,
     /// True if the input is the sample cluster.
     is_sample: bool,
+    /// Main reason for the verdict; null if it is `ready`.
+    obstacle: Option<Obstacle>,
 }
 
 impl Item for PreparedFolder {
@@ -116,15 +123,7 @@ impl Item for PreparedFolder {
             let ready = format!(
                 "READY: nothing that was examined stands in the way; continue with {PLAN} in the folder"
             );
-            page.line(match item.verdict {
-                Readiness::Ready => &ready,
-                Readiness::NotReady => {
-                    "NOT READY: solve the blockers and errors, then run this command again"
-                }
-                Readiness::Unknown => {
-                    "UNKNOWN: ZooKeeper was not read completely; specify --zookeeper and its credentials"
-                }
-            });
+            page.line(item.obstacle.map_or(&ready, |obstacle| obstacle.advice()));
         }
     }
 
@@ -171,22 +170,29 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
         context.note("note: the controllers are a proposal; use others with --voters");
     }
     folder.stored.options = values;
-    // Later runs must not propose other controllers.
-    folder.stored.options.set("voters", files.is_proposed.then(|| config::list(&files.voters)).as_deref());
+    // Later runs must not propose other controllers, nor take invented hosts for given ones.
+    if files.is_proposed && !files.has_invented_hosts {
+        folder.stored.options.set("voters", Some(&config::list(&files.voters)));
+    }
     use_copy_of_zk_config(&mut folder, &files, context);
     folder.save(context)?;
 
-    let FolderOptions { inputs: input_args, layout, .. } = folder.stored.options.parse()?;
-    let runbook = RunbookArgs { layout, files: folder.absolute(context).display().to_string() };
+    let FolderOptions { inputs: input_args, layout, machines, .. } = folder.stored.options.parse()?;
+    let runbook = RunbookArgs { layout, machines, files: folder.absolute(context).display().to_string() };
     runbook.adopt_written(&mut files)?;
     let planner = Planner::new(&input_args, &runbook, files, context).with_folder();
+    if let Some(conflict) = planner.cluster(model).shared_by_two_nodes() {
+        return Err(CliError::usage(conflict)
+            .hint("give the controllers their own, with --controller-file and --controller-service"));
+    }
     write_services(&mut folder, &planner)?;
     let inputs = write_rollback(&mut folder, &planner, zookeeper, context).await?;
     let verdict = inputs.verdict();
+    let obstacle = Obstacle::of(&inputs, &verdict, Some(&planner.files));
     let plan = planner.plan(&inputs, &verdict);
     folder.write(PLAN, text::script(&plan).as_bytes())?;
     if !has_begun {
-        folder.write(BRIEF, Brief::of(&inputs, &verdict, Some(plan)).text().as_bytes())?;
+        folder.write(BRIEF, Brief::of(&inputs, &verdict, Some(plan), obstacle).text().as_bytes())?;
     }
     folder.save(context)?;
     folder.warn_of_unmerged_files(context);
@@ -197,7 +203,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
         voters: config::list(&planner.files.voters),
         files: folder.stored.files.keys().cloned().collect(),
         has_begun,
-        verdict: Readiness::of(&verdict),
+        verdict: Obstacle::readiness(obstacle),
         findings: Finding::worst_first(findings),
         compared_brokers: inputs
             .nodes
@@ -207,7 +213,12 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
             .collect(),
         route: inputs.route(),
         is_sample: inputs.is_sample,
+        obstacle,
     };
+    // The verdict itself names a missing fact.
+    if Obstacle::readiness(obstacle) != Readiness::Unknown {
+        note_assumptions(&inputs, context);
+    }
     let is_ready = prepared.verdict == Readiness::Ready;
     let exit = context.show(&Report::of(vec![prepared]))?;
     if !is_ready {

@@ -114,15 +114,23 @@ fn nodes_in_directory(directory: &Path, shell: &Variables) -> Result<Vec<Propert
     Ok(nodes)
 }
 
-/// Returns an error with the way to a check if a file is a Kubernetes resource.
+/// Returns an error with the way to a check if a file is a Kubernetes resource, or the values of a Helm chart.
 fn kubernetes_error(path: &Path) -> Option<CliError> {
     let text = kr_text::file::read(path).ok()?;
     let has_field = |name| text.lines().any(|line| line.starts_with(name));
-    (has_field("apiVersion:") && has_field("kind:")).then(|| {
-        CliError::failed(format!("{} is a Kubernetes resource, which does not show all settings of a broker", path.display()))
-            .hint("leave out --properties and run check or dry-run with -b BROKER:PORT and --zookeeper HOST:PORT, in a pod if necessary")
-            .hint("or copy the file of each broker: `kubectl exec POD -- cat FILE`; Strimzi has it in /tmp/strimzi.properties")
-    })
+    let is_named_values = path.file_name()?.to_string_lossy().contains("values");
+
+    let kind = if has_field("apiVersion:") && has_field("kind:") {
+        "is a Kubernetes resource, which does not"
+    } else if !has_field("services:") && (is_named_values || has_field("replicaCount:")) {
+        "has the values of a Helm chart, which do not"
+    } else {
+        return None;
+    };
+    let error = CliError::failed(format!("{} {kind} show all settings of a broker", path.display()))
+        .hint("leave out --properties and run check or dry-run with -b BROKER:PORT and --zookeeper HOST:PORT, in a pod if necessary")
+        .hint("or copy the file of each broker: `kubectl exec POD -- cat FILE`; Strimzi has it in /tmp/strimzi.properties");
+    Some(error)
 }
 
 fn unreadable(error: ReadError) -> CliError {

@@ -9,6 +9,7 @@ use kr_migrate::runbook::{Runbook, Step, has_only_old_folders, playbook, text};
 use kr_text::settings_file::SettingsFile;
 
 use super::config::ControllerLayoutArgs;
+use super::machines::MachineArgs;
 use super::metadata::MetadataArgs;
 use super::nodes::NODE_WAIT;
 use super::properties::open_node;
@@ -24,6 +25,9 @@ pub struct RunbookArgs {
     /// Directory that `kr migrate config --out` wrote
     #[arg(long, value_name = "DIR", default_value = "migration")]
     pub(super) files: String,
+    /// Layout of the machines, which only a folder has.
+    #[arg(skip)]
+    pub(super) machines: MachineArgs,
 }
 
 /// Output options for a runbook.

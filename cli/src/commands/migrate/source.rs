@@ -112,6 +112,10 @@ impl SourceArgs {
         if source.tree.get("/brokers").is_none() {
             let error = CliError::failed(format!("there is no Kafka cluster in {}", source.from));
             let hint = match &neighbours[..] {
+                [] if !self.is_live() => {
+                    "specify the chroot with --chroot: it is the part from the first / in zookeeper.connect"
+                        .to_owned()
+                }
                 [] => "the chroot is missing or wrong: it is the part after the first / in zookeeper.connect"
                     .to_owned(),
                 some => format!("the chroot is missing: it may be one of {}", some.join(", ")),

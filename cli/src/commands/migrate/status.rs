@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use kr_migrate::checks::ABOUT_RELEASE;
 use kr_migrate::phase::{
     self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, unmet_condition,
 };
@@ -94,7 +95,7 @@ impl NodeRow {
 }
 
 fn is_about_release(trouble: &Trouble) -> bool {
-    ["V01", "V02"].contains(&trouble.check)
+    ABOUT_RELEASE.contains(&trouble.check)
 }
 
 fn write_trouble(trouble: &Trouble, page: &mut Page) {
@@ -316,10 +317,21 @@ async fn wait_for_phase(
             return Err(timeout_error(wanted, wait_timeout, unmet_condition.filter(|_| is_in_phase)));
         }
         let explains = is_in_phase || reader.outage.is_some() || alarms().next().is_some();
-        let next = unmet_condition.filter(|_| explains).unwrap_or_else(|| assessment.next.clone());
+        let awaits_controllers = wanted > Phase::ZooKeeper && assessment.phase == Some(Phase::ZooKeeper);
+        let next = unmet_condition.filter(|_| explains);
+        let next = next.or_else(|| silent_controller(&facts).filter(|_| awaits_controllers));
+        let next = next.unwrap_or_else(|| assessment.next.clone());
         context.note(&format!("{}; {next}", name(assessment.phase)));
         tokio::time::sleep(interval).await;
     }
+}
+
+/// Describes the first controller that does not answer.
+fn silent_controller(facts: &Facts) -> Option<String> {
+    let mut controllers = facts.nodes.iter().filter(|node| node.is_controller);
+    controllers.find_map(|node| {
+        Some(format!("the controller at {} does not answer: {}", node.address, node.seen.as_ref().err()?))
+    })
 }
 
 fn timeout_error(wanted: Phase, wait_timeout: Duration, unmet_condition: Option<String>) -> CliError {

@@ -33,6 +33,7 @@ pub(super) const FAILING: &[Case] = &[
     }),
     ("S13", |world| use_scram(world, "username=kafka password=secret-in-a-file")),
     ("S13", |world| use_scram(world, "username=other password=right")),
+    ("V13", |world| world.files = files("sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "").into()),
     ("V01", |world| world.release = Some(Release::new(3, 3, 2))),
     ("V01", |world| world.nodes[0].apis = BTreeMap::from([(1, 15), (4, 7)])),
     ("V01", |world| world.release = Some(Release::new(4, 0, 0))),

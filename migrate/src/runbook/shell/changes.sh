@@ -21,6 +21,7 @@ with_address() {                                                      # NODE
 pass_gate() {                                                         # GATE [NODE]
   gate_waited=0
   until ask_gate "$@"; do
+    [ $((gate_waited % 20)) != 0 ] || require_running
     [ "$gate_waited" != 0 ] || progress "$answer"
     case $verdict in 'NO-GO for now'*) [ "$gate_waited" -lt $((${WAIT_MINUTES:-5} * 60)) ] || gate_closed "$@" ;; *) gate_closed "$@" ;; esac
     [ $((gate_waited % 20)) != 15 ] || progress "still waiting: $verdict"
@@ -51,13 +52,15 @@ set_up() {                                                            # NODE HOS
   if formatted=$(format "$1" "$2" "$3" "$4" 2>&1); then progress "$formatted"; else
     progress "$formatted"
     case $formatted in *'Invalid cluster.id'*) false ;; *) stop "$1" "$2" && archive "$1" "$2" "$5" ;; esac || {
-      progress "error: cannot format $1; if an earlier run left its storage on $2 ($5), delete it" >&2
+      progress "error: cannot format $1 on $2" >&2
+      case $formatted in *'already formatted'*) progress "hint: if an earlier run has left $5, delete it" >&2 ;; esac
       exit 1
     }
     format "$1" "$2" "$3" "$4"
   fi
   progress "$1: starting"
   start "$1" "$2"
+  STARTED="$STARTED $1 $2"
 }
 # Restarts a node with a file, and waits until it is back in service.
 roll() {                                                              # GATE NODE HOST FILE
@@ -72,6 +75,7 @@ restart_with() {                                                      # NODE HOS
   progress "$1: restarting"
   put "$1" "$2" "$3"
   restart "$1" "$2"
+  STARTED="$STARTED $1 $2"
 }
 # Fails if the files for some nodes differ from those on their machines, which show the values that brokers hide. The
 # gates of a rollback do not compare settings, so there it runs even without such a file.
@@ -80,8 +84,16 @@ compare_files() (                                                     # GATE NOD
   trap 'rm -rf -- "$fetched"' EXIT
   shift
   while [ $# -gt 0 ]; do
-    fetch "$1" "$2" >"$fetched/$1.properties" || { progress "error: cannot read the file of $1 on $2" >&2; exit 1; }
-    grep -q . "$fetched/$1.properties" || rm -- "$fetched/$1.properties"
+    fetch "$1" "$2" >"$fetched/$1.properties" || {
+      progress "error: cannot read the file of $1 on $2" >&2
+      progress 'hint: the login needs read access, or sudo for the user of the service; see --service-user and --broker-file' >&2
+      exit 1
+    }
+    if ! grep -q . "$fetched/$1.properties"; then
+      rm -- "$fetched/$1.properties"
+      progress "warning: the function fetch prints no file of $1, so it is neither compared nor kept" >&2
+      progress 'hint: only this comparison finds a changed super.users or password; define fetch in FUNCTIONS' >&2
+    fi
     shift 2
   done
   for fetched_file in "$fetched"/*; do [ ! -e "$fetched_file" ] || set -- "$@" "--installed=$fetched_file"; done
@@ -111,6 +123,7 @@ wait_for_node() {                                                     # GATE NOD
     rollback-*:broker-*:?*) wait_until "$2 is back" 30 'read its log' is_back "$1" "$2" ;;
     *) wait_in_sync ;;
   esac
+  STARTED=
 }
 is_back() {                                                           # GATE NODE
   for _ in 1 2 3 4; do
@@ -156,11 +169,19 @@ delete_znode() {                                                      # GATE PAT
   is_due "$1" "$2" || return 0
   if [ "$1 $2" = 'rollback-handover /controller' ]; then
     epoch=$(migrate_zk rollback epoch -o name)
-    [ -z "$epoch" ] || zk set /controller_epoch "$epoch"
+    [ -z "$epoch" ] || zk_quietly set /controller_epoch "$epoch"
   fi
-  zk get "$2"
-  zk delete "$2"
+  zk_quietly get "$2"
+  zk_quietly delete "$2"
 }
+# Prints a command of the ZooKeeper shell and its result. Its messages about the connection matter only if it fails.
+zk_quietly() {
+  progress "ZooKeeper: $*"
+  zk_output=$(zk "$@" 2>&1) || { zk_code=$?; progress "$zk_output" >&2; return "$zk_code"; }
+  zk_output=$(printf '%s\n' "$zk_output" | grep -vE "$ZK_CHATTER") || return 0
+  progress "$zk_output"
+}
+ZK_CHATTER='^(Connecting to |Welcome to |JLine |WATCHER::|WatchedEvent |SLF4J|log4j:|$)| (INFO|DEBUG) '
 # Moves the storage of a controller out of the way: the next attempt must not start with its metadata log.
 retire() {                                                            # NODE HOST DIRECTORY
   is_due rollback-zookeeper "$1" || return 0

@@ -1,51 +1,136 @@
 # shellcheck shell=sh
-# Adapt these functions to your machines. NODE is a name such as broker-1, HOST is the machine that it runs on. Brokers
-# and controllers have separate files and services, so they can share a machine.
-settings() { case $1 in controller-*) echo "/etc/kafka/controller$(suffix "$1").properties" ;; *) echo "/etc/kafka/server$(suffix "$1").properties" ;; esac; }
-service()  { case $1 in controller-*) echo "kafka-controller$(suffix "$1")" ;; *) echo "$BROKER_SERVICE$(suffix "$1")" ;; esac; }
+# These functions change the machines, with ssh and systemd. NODE is a name such as broker-1, HOST is the machine that it
+# runs on. Brokers and controllers have separate files and services, so they can share a machine.
+settings() { case $1 in controller-*) for_node "$1" "$CONTROLLER_SETTINGS" ;; *) for_node "$1" "$BROKER_SETTINGS" ;; esac; }
+service()  { case $1 in controller-*) for_node "$1" "$CONTROLLER_SERVICE" ;; *) for_node "$1" "$BROKER_SERVICE" ;; esac; }
+for_node() {                                                          # NODE PATH-OR-NAME
+  case $2 in
+    *'{id}'*) printf '%s\n' "$2" | sed "s/{id}/${1#*-}/g" ;;
+    *.properties) printf '%s\n' "${2%.properties}$(suffix "$1").properties" ;;
+    *) printf '%s\n' "$2$(suffix "$1")" ;;
+  esac
+}
 # Nodes with the same role on one machine have their ids in the names of their files and services.
 suffix()  { case " ${COLOCATED_NODES:-} " in *" $1 "*) echo "-${1#*-}" ;; esac; }
-put()     { scp -- "$3" "$2:$(settings "$1")"; }                      # NODE HOST FILE
-start()   { ssh -- "$2" sudo systemctl start "$(service "$1")"; }     # NODE HOST
+
+start()   { run_as "$2" root systemctl start "$(service "$1")"; }     # NODE HOST
 # stop and restart must return only after the old process has ended: until then all replicas look in sync, and the next
 # broker would restart at the same time.
-stop()    { ssh -- "$2" sudo systemctl stop "$(service "$1")"; }      # NODE HOST
-restart() { ssh -- "$2" sudo systemctl restart "$(service "$1")"; }   # NODE HOST
-format()  {                                                           # NODE HOST CLUSTER_ID VERSION
-  storage_tool=kafka-storage.sh
-  # Confluent Platform names its tools without .sh.
-  ssh -- "$2" command -v "$storage_tool" >/dev/null || storage_tool=kafka-storage
-  ssh -- "$2" "$storage_tool" format --cluster-id="$(remote "$3")" --release-version "$(remote "$4")" -c "$(settings "$1")"
-}
-# Prints the file that a node has now. If you define your own put or restart, define fetch and probe too.
+stop()    { run_as "$2" root systemctl stop "$(service "$1")"; }      # NODE HOST
+restart() { run_as "$2" root systemctl restart "$(service "$1")"; }   # NODE HOST
+
+# Installs the file of a node. An existing file keeps its owner and mode. The group of the service's user can read a new one.
+put() (                                                               # NODE HOST FILE
+  user=$(acting_user "$1" "$2") file=$(settings "$1")
+  writer=$(writer_of "$2" "$user" "$file") || { progress "error: cannot write $file on $2" >&2; exit 1; }
+  # The size shows that the whole file has arrived, before the old one is overwritten.
+  # shellcheck disable=SC2016 # The machine expands these words.
+  install='set -e; new=$(mktemp); trap "rm -f $new" EXIT; cat >"$new"; [ $(wc -c <"$new") -eq $3 ];'
+  # shellcheck disable=SC2016
+  create='[ -e "$1" ] || { umask 022; mkdir -p "${1%/*}"; umask 027; : >"$1"; chgrp "$(id -gn "$2")" "$1"; };'
+  run_as "$2" "$writer" sh -c "$install $create cat \"\$new\" >\"\$1\"" sh "$file" "$user" "$(wc -c <"$3")" <"$3"
+)
+# Prints the file that a node has now, or nothing if it has none.
 fetch() {                                                             # NODE HOST
-  uses_ssh || { progress "warning: without a function fetch, the file of $1 is neither compared nor kept" >&2; return 0; }
-  ssh -- "$2" test ! -e "$(settings "$1")" '||' cat "$(settings "$1")"
+  has_ssh "$2" || return 0
+  # shellcheck disable=SC2016 # The machine expands these words.
+  run_as "$2" "$(acting_user "$1" "$2")" sh -c 'test ! -e "$1" || cat "$1"' sh "$(settings "$1")"
 }
-# Fails unless the functions above can do their work. It changes nothing.
-probe() {                                                             # NODE HOST start|restart|stop
-  uses_ssh || { progress "warning: without a function probe, the access to $1 is not tested" >&2; return 0; }
-  probe_file=$(settings "$1") probe_service=$(service "$1")
-  require_on "$2" 'a login with ssh' true &&
-    require_on "$2" "the service $probe_service" systemctl cat "$probe_service" &&
-    require_on "$2" "sudo for systemctl $3" sudo -n -l systemctl "$3" "$probe_service" &&
-    case $3 in
-      restart) require_on "$2" "write access to $probe_file" test -w "$probe_file" ;;
-      start)
-        require_on "$2" "write access to $probe_file" test -w "$probe_file" '||' test -w "${probe_file%/*}" &&
-          require_on "$2" 'kafka-storage.sh on the path' command -v kafka-storage.sh '||' command -v kafka-storage ;;
-    esac
+# Creates the directories of a controller, and formats its storage.
+format() (                                                            # NODE HOST CLUSTER_ID VERSION
+  user=$(acting_user "$1" "$2") unit=$(unit_of "$1" "$2")
+  for directory in "$(storage "$1")" "$(unit_variable "$unit" LOG_DIR)"; do
+    [ -z "$directory" ] || make_directory "$2" "$user" "$directory" || exit 1
+  done
+  storage_tool "$2" "$user" "$unit" format --cluster-id="$3" --release-version "$4" -c "$(settings "$1")"
+)
+# Renames the directory of a stopped controller.
+archive() (                                                           # NODE HOST DIRECTORY
+  has_ssh "$2" || exit 1
+  user=$(acting_user "$1" "$2")
+  run_as "$2" "$user" grep -qsx "node.id=${1#controller-}" "$3/meta.properties" || exit 1
+  writer=$(writer_of "$2" "$user" "${3%/*}/") || exit 1
+  run_as "$2" "$writer" mv -- "$3" "$3.rolled-back-$(date +%Y%m%d-%H%M%S)"
+)
+# Succeeds if a service has ended since this script started it. systemd counts the restarts since then.
+has_ended() {                                                         # NODE HOST
+  ! is_own 'start|restart' || return 1
+  case $(on "$2" systemctl is-active "$(service "$1")" 2>/dev/null) in failed | inactive | activating) return 0 ;; esac
+  on "$2" systemctl show -p NRestarts "$(service "$1")" 2>/dev/null | grep -q '^NRestarts=[1-9]'
 }
-require_on() {                                                        # HOST DESCRIPTION COMMAND...
-  required_host=$1 required=$2
-  shift 2
-  ssh -- "$required_host" "$@" >/dev/null || { progress "missing on $required_host: $required" >&2; return 1; }
+# Prints the end of the log of a node. Without sudo for it, the login may still be allowed to read the journal.
+show_log() {                                                          # NODE HOST
+  set -- "$2" journalctl --no-pager -o cat -n 30 -u "$(service "$1")"
+  log_host=$1
+  shift
+  run_as "$log_host" root "$@" 2>/dev/null || on "$log_host" "$@"
 }
-uses_ssh() { [ -z "${FUNCTIONS:-}" ] || ! grep -Eq '^([^#]*[^#[:alnum:]_])?(put|restart) *[({]' -- "$FUNCTIONS"; }
-# Renames the directory of a stopped controller. If you define your own put or restart, define it too.
-archive() {                                                           # NODE HOST DIRECTORY
-  uses_ssh && ssh -- "$2" grep -qx "node.id=${1#controller-}" "$(remote "$3/meta.properties")" '&&' \
-    mv -- "$(remote "$3")" "$(remote "$3.rolled-back-$(date +%Y%m%d-%H%M%S)")"
-}
+
+# Runs a command on a machine, as the user of the login.
+on() (                                                                # HOST COMMAND...
+  host=${SSH_USER:+$SSH_USER@}$1 line=
+  shift
+  for word; do
+    case $word in '' | *[!A-Za-z0-9_./=:@-]*) word=$(remote "$word") ;; esac
+    line="$line${line:+ }$word"
+  done
+  ssh -- "$host" "$line"
+)
+# Runs a command on a machine as a user, with sudo unless the login is that user or root.
+run_as() (                                                            # HOST USER COMMAND...
+  host=$1
+  shift
+  # shellcheck disable=SC2016 # The machine expands these words.
+  switch='cd /; u=$1; shift; case $(id -un) in "$u") ;; root) set -- runuser -u "$u" -- "$@" ;; *) set -- sudo -n -u "$u" "$@" ;; esac'
+  on "$host" sh -c "$switch; exec \"\$@\"" sh "$@"
+)
 # Quotes a word for the shell that ssh starts.
 remote()  { printf '%s\n' "$1" | sed -e "s/'/'\"'\"'/g" -e "1s/^/'/" -e "\$s/\$/'/"; }
+
+unit_of() { on "$2" systemctl cat "$(service "$1")" 2>/dev/null; }    # NODE HOST
+unit_variable() {                                                     # UNIT NAME
+  printf '%s\n' "$1" | sed -n "s/^Environment=\(.*[ \"]\)\{0,1\}$2=\([^ \"]*\).*/\2/p" | tail -n 1
+}
+# Prints the user of a node's service. A service without one runs as root.
+service_user() (                                                      # NODE HOST
+  user=${SERVICE_USER:-$(unit_of "$1" "$2" | sed -n 's/^User *= *//p' | tail -n 1)}
+  printf '%s\n' "${user:-root}"
+)
+# Prints the user of the service, or that of the login if it cannot act as that user.
+acting_user() (                                                       # NODE HOST
+  user=$(service_user "$1" "$2")
+  if run_as "$2" "$user" true >/dev/null 2>&1; then printf '%s\n' "$user"; else on "$2" id -un; fi
+)
+# Prints the user who can write or create a path: this one, or else root.
+writer_of() (                                                         # HOST USER PATH
+  for user in "$2" root; do
+    if can_write "$1" "$user" "$3"; then printf '%s\n' "$user"; exit 0; fi
+  done
+  exit 1
+)
+can_write() {                                                         # HOST USER PATH
+  # shellcheck disable=SC2016 # The machine expands these words.
+  run_as "$1" "$2" sh -c 'until test -e "$1"; do set -- "$(dirname "$1")"; done; test -w "$1"' sh "$3" >/dev/null 2>&1
+}
+# Creates a directory that a user can write to. Root hands over a new or an empty one, such as a fresh mount point.
+make_directory() {                                                    # HOST USER DIRECTORY
+  if can_write "$@"; then run_as "$1" "$2" mkdir -p -- "$3"; return; fi
+  # shellcheck disable=SC2016 # The machine expands these words.
+  run_as "$1" root sh -c 'umask 022; mkdir -p "$1" && test -z "$(ls -A "$1" | grep -vx lost+found)" && chown "$2:" "$1"' sh "$3" "$2" ||
+    { echo "$3 on $1 has files, and user $2 cannot write to it"; return 1; }
+}
+# Runs kafka-storage.sh with the Java of the service. Confluent Platform names its tools without .sh.
+storage_tool() (                                                      # HOST USER UNIT ARGUMENTS...
+  host=$1 user=$2 java_home=$(unit_variable "$3" JAVA_HOME)
+  shift 3
+  # shellcheck disable=SC2016 # The machine expands these words.
+  tool=$(on "$host" sh -c 'PATH=$1/bin:$PATH; command -v kafka-storage.sh || command -v kafka-storage' sh "$REMOTE_KAFKA_HOME") || :
+  run_as "$host" "$user" env ${java_home:+"JAVA_HOME=$java_home"} "${tool:-$REMOTE_KAFKA_HOME/bin/kafka-storage.sh}" "$@"
+)
+
+# Succeeds if the file in FUNCTIONS defines a function whose name matches a regular expression.
+is_own() { [ -n "${FUNCTIONS:-}" ] && grep -Eq "^([^#]*[^#[:alnum:]_])?($1) *[({]" -- "$FUNCTIONS"; }
+# Fails if you manage the nodes with your own functions, and ssh does not reach them.
+has_ssh() {                                                           # HOST
+  ! is_own 'put|restart' || ssh -o BatchMode=yes -o ConnectTimeout=10 -- "${SSH_USER:+$SSH_USER@}$1" true >/dev/null 2>&1
+}

@@ -34,6 +34,7 @@ wait_until() {                                                        # WHAT MIN
     seen=$("$@" --timeout 20s 2>&1) || code=$?
     if [ "$code" = 0 ]; then progress "done: $what"; return; fi
     waited=$((waited + 20))
+    require_running
     # A failover can raise an alarm for a moment, so only the second one in a row ends the wait.
     if printf '%s\n' "$seen" | grep '^ALARM' >/dev/null; then alarms=$((alarms + 1)); else alarms=0; fi
     if [ "$code" != 3 ] || [ "$waited" -ge "$limit" ] || [ "$alarms" = 2 ]; then break; fi
@@ -51,6 +52,22 @@ wait_until() {                                                        # WHAT MIN
   progress "hint: $advice" >&2
   return "$code"
 }
+# Ends the script if the service of a node that it has started is no longer running.
+require_running() {
+  # shellcheck disable=SC2086 # This is a list of names and hosts.
+  set -- $STARTED
+  while [ $# -gt 0 ]; do
+    if has_ended "$1" "$2"; then
+      progress "$1: its service on $2 has ended; this is the end of its log:"
+      progress "$(show_log "$1" "$2" 2>&1 | sed 's/^/  /')"
+      progress "error: $1 does not run" >&2
+      progress 'hint: solve the problem in its log, and run this step again' >&2
+      exit 1
+    fi
+    shift 2
+  done
+}
+STARTED=
 progress() { printf '%s\n' "$1"; [ -z "${PROGRESS_LOG:-}" ] || printf '%s\n' "$1" >>"$PROGRESS_LOG"; }
 show_problems() {
   # shellcheck disable=SC2086 # LOGS is a list of patterns.
@@ -89,19 +106,4 @@ require_zk() {
   progress 'error: the function zk cannot read ZooKeeper, so nothing was changed' >&2
   progress "hint: put zookeeper-shell.sh on the path, and set ZK_JAAS or ZK_AUTH to the login of the brokers" >&2
   exit 1
-}
-# Ends the script unless it has access to every node that the step still has to change.
-require_access() {                                                    # GATE start|restart|stop NODE HOST NODE HOST ...
-  access_gate=$1 access_action=$2
-  shift 2
-  while [ $# -gt 0 ]; do
-    case $access_gate,$WITHOUT, in rollback-*,"$1",*) shift 2; continue ;; esac
-    if ! probe "$1" "$2" "$access_action" && is_due "$access_gate" "$1"; then
-      progress "error: cannot $access_action $1 on $2, so nothing was changed" >&2
-      progress 'hint: provide what is missing, or adapt the functions at the top of the script' >&2
-      case $access_gate in rollback-*) progress "hint: if its machine is lost, run this step again with WITHOUT=$1" >&2 ;; esac
-      exit 1
-    fi
-    shift 2
-  done
 }

@@ -21,7 +21,7 @@ const FUNCTIONS: &str = r#"
     WAIT_MINUTES=0
     call() { echo "$*" >&3; read -r status output <&4; echo "$output"; return "$status"; }
     for name in kr put start stop restart format archive zk; do eval "$name() { call $name \"\$@\"; }"; done
-    for name in show_problems fetch probe; do eval "$name() { :; }"; done
+    for name in show_problems fetch probe require_running; do eval "$name() { :; }"; done
 "#;
 
 const FORWARD: [&str; 6] = ["zookeeper", "controllers", "brokers", "dual-write", "final", "clean-up"];

@@ -12,7 +12,7 @@ const SECURED: &str = "advertised.listeners=IN://north:9092,OUT://outside:9094\n
 const RECORDERS: &str = r#"
     kr() { echo "kr $*" >>calls; case $1 in quorum) echo 3001 ;; esac; }
     ssh() { :; }
-    scp() { :; }
+    put() { echo "$2:$(settings "$1")" >>installed; }
 "#;
 
 /// Result of a step.
@@ -20,6 +20,8 @@ struct StepRun {
     code: Option<i32>,
     output: String,
     calls: Vec<String>,
+    /// Host and path of each file that was installed.
+    installed: Vec<String>,
 }
 
 /// Runs a step in a new directory with these files. `functions` are defined after those of the script.
@@ -35,17 +37,21 @@ fn run_step(runbook: &Runbook, step: &str, functions: &str, files: &[(&str, &str
         "exec 2>&1\n{}",
         text::script(runbook).replace("case ${1:-} in", &format!("{RECORDERS}{functions}\ncase $1 in"))
     );
-    for (name, text) in [("zk:2181/kafka", shell), ("calls", "")].iter().chain(files) {
+    for (name, text) in [("zk:2181/kafka", shell), ("calls", ""), ("installed", "")].iter().chain(files) {
         fs::write(directory.path().join(name), text).expect("it is writable");
     }
     let mut shell = Command::new("/bin/sh");
     shell.args(["-c", &script, "sh", step]).current_dir(&directory).env_clear();
     let ran = shell.env("PATH", ".:/usr/bin:/bin").output().expect("there is a shell");
-    let calls = fs::read_to_string(directory.path().join("calls")).expect("it was written above");
+    let lines = |name: &str| {
+        let text = fs::read_to_string(directory.path().join(name)).expect("it was written above");
+        text.lines().map(str::to_owned).collect()
+    };
     StepRun {
         code: ran.status.code(),
         output: String::from_utf8_lossy(&ran.stdout).into_owned(),
-        calls: calls.lines().map(str::to_owned).collect(),
+        calls: lines("calls"),
+        installed: lines("installed"),
     }
 }
 
@@ -68,6 +74,7 @@ fn credentials() -> Access {
         check_options: vec!["--release=3.9.2".to_owned()],
         controller_config: None,
         folder: None,
+        machines: Machines::default(),
     }
 }
 
@@ -179,7 +186,7 @@ fn rollback_raises_the_epoch_between_the_last_controller_and_the_next() {
 
 #[test]
 fn no_step_changes_anything_if_kr_fails() {
-    const CHANGES: &str = r#"ssh() { echo ssh >>calls; }; scp() { echo scp >>calls; }; zk() { [ "$1" = get ] || echo zk >>calls; }"#;
+    const CHANGES: &str = r#"ssh() { echo ssh >>calls; }; put() { echo put >>calls; }; zk() { [ "$1" = get ] || echo zk >>calls; }"#;
     let files = made("");
     let cluster = cluster_of(&files, None);
     for runbook in [plan(&cluster), rollback(&cluster, Stage::Kraft).expect("there is a way back")] {
@@ -267,7 +274,7 @@ fn rollback_renames_only_the_storage_of_the_right_controller() {
     let ran = run_step(
         &runbook,
         "3",
-        r#"probe() { :; }; fetch() { :; }; ssh() { shift 2; [ "$1" = sudo ] || sh -c "$*"; }"#,
+        r#"probe() { :; }; fetch() { :; }; restart() { :; }; ssh() { shift 2; sh -c "$*"; }; SERVICE_USER=$(id -un)"#,
         &[],
     );
     assert_eq!(ran.code, Some(0), "{}", ran.output);
@@ -299,8 +306,8 @@ fn zookeeper_shell_is_also_found_under_its_name_in_confluent_platform() {
 #[test]
 fn step_changes_no_node_without_access_to_the_last_one() {
     const FUNCTIONS: &str = r#"
-        ssh() { case "$*" in *3003*) return 1 ;; *'sudo systemctl'*) echo change >>calls ;; esac; }
-        scp() { echo change >>calls; }
+        ssh() { case "$*" in *'systemctl cat '*3003*) return 1 ;; *'root systemctl'*) echo change >>calls ;; esac; }
+        put() { echo change >>calls; }
         gate() { case "$WITHOUT $*" in controller-3003*3003*) echo DONE ;; esac; }
     "#;
     let files = made("");
@@ -320,13 +327,17 @@ fn controllers_on_one_host_get_separate_files_and_services() {
     let mut files = made("");
     files.files[2].properties.set("advertised.listeners", "CONTROLLER://south:9093", None);
     let cluster = cluster_of(&files, None);
-    let ran = run_step(&plan(&cluster), "controllers", r#"scp() { echo "$3" >>calls; }"#, &[]);
+    let ran = run_step(&plan(&cluster), "controllers", "", &[]);
     let expected = [("north", "-3001"), ("north", "-3002"), ("south", "")];
     let services = controller_services(&cluster);
     assert_eq!(services.len(), expected.len());
     for ((name, service), (host, suffix)) in services.into_iter().zip(expected) {
         let path = format!("/etc/kafka/controller{suffix}.properties");
-        assert!(ran.calls.contains(&format!("{host}:{path}")) && service.contains(&path), "{:?}", ran.calls);
+        assert!(
+            ran.installed.contains(&format!("{host}:{path}")) && service.contains(&path),
+            "{:?}",
+            ran.installed
+        );
         assert_eq!(name, format!("kafka-controller{suffix}.service"));
     }
 }
@@ -340,6 +351,68 @@ fn replaced_file_is_kept_beside_earlier_copies() {
     assert!(ran.output.contains("first\nsecond\n"), "{}", ran.output);
     let ran = run_step(&runbook, "brokers", "fetch() { return 1; }", &[]);
     assert!(ran.code == Some(1) && !ran.output.contains("restarting"), "{}", ran.output);
+}
+
+#[test]
+fn missing_copy_of_the_installed_file_gets_a_warning() {
+    let runbook = plan(&cluster_of(&made(""), None));
+    for (fetch, is_warned) in [("fetch() { :; }", true), ("fetch() { echo broker.id=1; }", false)] {
+        let ran = run_step(&runbook, "brokers", fetch, &[]);
+        assert_eq!(ran.output.contains("neither compared nor kept"), is_warned, "{}", ran.output);
+    }
+}
+
+#[test]
+fn own_put_keeps_the_comparison_of_files_over_ssh() {
+    const FUNCTIONS: &str =
+        r#"FUNCTIONS=./own.sh; ssh() { case "$*" in *'|| cat '*) echo super.users=User:new ;; esac; }"#;
+    let ran =
+        run_step(&plan(&cluster_of(&made(""), None)), "brokers", FUNCTIONS, &[("own.sh", "put() { :; }\n")]);
+    assert!(ran.calls.iter().any(|call| call.contains("--installed=")), "{}", ran.output);
+    assert!(ran.output.contains("its previous file is in m/replaced/broker-1.1"), "{}", ran.output);
+}
+
+#[test]
+fn first_step_lists_what_every_machine_lacks() {
+    const FUNCTIONS: &str =
+        r#"ssh() { case "$*" in *'systemctl cat'* | *'sudo -n -l'* | *random-uuid) return 1 ;; esac; }"#;
+    let ran = run_step(&plan(&cluster_of(&made(""), None)), "controllers", FUNCTIONS, &[]);
+    assert!(ran.code == Some(1) && ran.installed.is_empty(), "{}", ran.output);
+    for missing in [
+        "the service kafka-controller-3001 (",
+        "sudo without a password for systemctl start kafka-controller-3003",
+        "kafka-storage.sh in /opt/kafka/bin",
+        "the service kafka (--broker-service)",
+    ] {
+        assert!(ran.output.contains(&format!("missing on north: {missing}")), "{missing} in {}", ran.output);
+    }
+}
+
+#[test]
+fn wait_ends_with_the_log_only_if_the_service_has_ended() {
+    const FUNCTIONS: &str = r#"WAIT_MINUTES=1
+        kr() { [ "$1" != wait ] || return 3; }
+        ssh() { case "$*" in *is-active*) echo "$STATE" ;; *NRestarts*) echo "NRestarts=$RESTARTS" ;; *journalctl*) echo AccessDenied ;; esac; }"#;
+    let runbook = plan(&cluster_of(&made(""), None));
+    for (variables, code) in
+        [("STATE=failed RESTARTS=0", 1), ("STATE=active RESTARTS=2", 1), ("STATE=active RESTARTS=0", 3)]
+    {
+        let ran = run_step(&runbook, "brokers", &format!("{variables}; {FUNCTIONS}"), &[]);
+        assert_eq!(
+            (ran.code, ran.output.contains("  AccessDenied")),
+            (Some(code), code == 1),
+            "{}",
+            ran.output
+        );
+    }
+}
+
+#[test]
+fn chatter_of_the_zookeeper_shell_is_left_out() {
+    const FUNCTIONS: &str =
+        r"zk() { printf 'Connecting to zk\n\nWATCHER::\n\nWatchedEvent state:SyncConnected\nvalue\n'; }";
+    let ran = run_step(&plan(&cluster_of(&made(""), None)), "clean-up", FUNCTIONS, &[]);
+    assert!(ran.output.contains("ZooKeeper: get /migration\nvalue\n"), "{}", ran.output);
 }
 
 #[test]

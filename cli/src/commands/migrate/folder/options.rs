@@ -13,6 +13,7 @@ use serde::Deserialize;
 use crate::args::GlobalArgs;
 use crate::commands::migrate::config::ControllerLayoutArgs;
 use crate::commands::migrate::inputs::InputArgs;
+use crate::commands::migrate::machines::MachineArgs;
 use crate::commands::migrate::properties::split_node_id;
 use crate::commands::migrate::runbook::without_controllers;
 use crate::commands::prelude::*;
@@ -47,6 +48,8 @@ pub(in crate::commands::migrate) struct FolderOptions {
     pub inputs: InputArgs,
     #[command(flatten)]
     pub layout: ControllerLayoutArgs,
+    #[command(flatten)]
+    pub machines: MachineArgs,
     #[command(flatten)]
     pub global: GlobalArgs,
 }

@@ -1,0 +1,108 @@
+//! The answer to whether a migration can begin. READY needs facts: what is only assumed makes the answer UNKNOWN.
+
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{Input, ReleaseEvidence, Verdict};
+use kr_migrate::config::Files;
+use kr_migrate::runbook::RoutePosition;
+use kr_migrate::timeline::Step;
+
+use super::inputs::Inputs;
+use crate::commands::prelude::*;
+
+/// Answer to the question of whether the migration can begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Readiness {
+    /// ZooKeeper, the files of the brokers, their release and the hosts are known, and there is no blocker and no error.
+    Ready,
+    /// There is a blocker or an error, or the cluster must be upgraded first.
+    NotReady,
+    /// One of these facts is missing.
+    Unknown,
+}
+
+/// Main reason why a migration cannot begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Obstacle {
+    /// The brokers need a newer release or protocol version.
+    Upgrade,
+    /// There is another blocker or error.
+    Findings,
+    /// ZooKeeper was not read completely.
+    UnreadZookeeper,
+    /// The files of the brokers were not given.
+    UnreadFiles,
+    /// No input shows the release of Kafka.
+    UnknownRelease,
+    /// No input shows hosts for the controllers.
+    UnknownHosts,
+}
+
+impl Obstacle {
+    /// Returns the obstacle of a cluster whose nodes get these files, or `None` if it is ready.
+    pub(super) fn of(inputs: &Inputs, verdict: &Verdict, files: Option<&Files>) -> Option<Self> {
+        let has_problems = verdict.at_least(Severity::Error, Step::Finalize).next().is_some();
+        if verdict.demands_upgrade() && inputs.route().position == RoutePosition::UpgradeToKafka3 {
+            Some(Self::Upgrade)
+        } else if has_problems {
+            Some(Self::Findings)
+        } else if verdict.lacks(Input::ZooKeeper) || !verdict.unread.is_empty() {
+            Some(Self::UnreadZookeeper)
+        } else if verdict.lacks(Input::Properties) {
+            Some(Self::UnreadFiles)
+        } else if inputs.facts().release_evidence() == ReleaseEvidence::None {
+            Some(Self::UnknownRelease)
+        } else if files.is_some_and(|files| files.has_invented_hosts) || inputs.folder_has_invented_hosts() {
+            Some(Self::UnknownHosts)
+        } else {
+            None
+        }
+    }
+
+    pub(super) fn readiness(obstacle: Option<Self>) -> Readiness {
+        match obstacle {
+            None => Readiness::Ready,
+            Some(Self::Upgrade | Self::Findings) => Readiness::NotReady,
+            Some(_) => Readiness::Unknown,
+        }
+    }
+
+    /// Returns the verdict for the operator, with the next thing to do.
+    pub(super) fn advice(self) -> &'static str {
+        match self {
+            Self::Upgrade => {
+                "NOT READY: upgrade first, by the route above; the migration needs the release and the protocol of Kafka 3.9"
+            }
+            Self::Findings => "NOT READY: solve the blockers and errors, then run this command again",
+            Self::UnreadZookeeper => {
+                "UNKNOWN: ZooKeeper was not read completely; specify --zookeeper and its credentials"
+            }
+            Self::UnreadFiles => "UNKNOWN: the files of the brokers were not read; specify --properties",
+            Self::UnknownRelease => {
+                "UNKNOWN: only Kafka 3.9 can migrate; specify the release of the brokers with --release"
+            }
+            Self::UnknownHosts => {
+                "UNKNOWN: the hosts of the controllers are invented; specify them with --voters ID@HOST:PORT,..."
+            }
+        }
+    }
+}
+
+/// Notes the facts that a result takes for granted.
+pub(super) fn note_assumptions(inputs: &Inputs, context: &mut Context) {
+    match inputs.facts().release_evidence() {
+        ReleaseEvidence::Known => {}
+        ReleaseEvidence::Image(image) => {
+            context
+                .note(&format!("note: the release is taken from the image {image}; --release overrides it"));
+        }
+        ReleaseEvidence::None => context
+            .warn("warning: this assumes Kafka 3.9, as the release is unknown; specify it with --release"),
+    }
+    if inputs.folder_has_invented_hosts() {
+        context.warn(
+            "warning: the hosts of the controllers are invented; give --voters to `kr migrate prepare`",
+        );
+    }
+}

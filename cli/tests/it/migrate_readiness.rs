@@ -1,0 +1,194 @@
+//! Tests of the facts that READY needs, and of the options that describe the machines.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use super::{Ran, kr};
+
+const VOTERS: &str = "--voters=3001@c1:9093,3002@c2:9093,3003@c3:9093";
+/// Kafka's own example names no host.
+const BROKER: &str = "broker.id=1\nlisteners=PLAINTEXT://:9092\nzookeeper.connect=zk:2181\nlog.dirs=/data\n";
+
+/// Export of a cluster with one broker on the host `north`, and the settings of that broker.
+struct Offline {
+    directory: tempfile::TempDir,
+    settings_file: &'static str,
+}
+
+impl Offline {
+    fn with(settings_file: &'static str, settings: &str) -> Self {
+        let nodes = [
+            ("/cluster/id", json!({"version": "1", "id": "Wy3Nh9XHT0OqHZ0MBN1Zqw"})),
+            (
+                "/brokers/ids/1",
+                json!({"version": 5, "endpoints": ["PLAINTEXT://north:9092"], "jmx_port": -1}),
+            ),
+            ("/controller", json!({"version": 2, "brokerid": 1, "kraftControllerEpoch": -1})),
+            ("/controller_epoch", json!(7)),
+        ];
+        let dump: Value =
+            nodes.iter().map(|(path, data)| (*path, json!({"data": data.to_string()}))).collect();
+
+        let directory = tempfile::tempdir().expect("a temporary directory can be created");
+        fs::write(directory.path().join("zk.json"), dump.to_string()).expect("it is writable");
+        fs::write(directory.path().join(settings_file), settings).expect("it is writable");
+        Self { directory, settings_file }
+    }
+
+    fn with_image(image: &str) -> Self {
+        let variables = "KAFKA_BROKER_ID: 1, KAFKA_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_LOG_DIRS: /data, \
+            KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://north:9092'";
+        Self::with(
+            "compose.yml",
+            &format!("services:\n  north:\n    image: {image}\n    environment: {{{variables}}}\n"),
+        )
+    }
+
+    fn path(&self, name: &str) -> String {
+        self.directory.path().join(name).display().to_string()
+    }
+
+    fn run(&self, words: &[&str]) -> Ran {
+        let inputs = ["--zk-dump", &self.path("zk.json"), "--properties", &self.path(self.settings_file)];
+        kr(&[&["migrate"], words, &inputs].concat())
+    }
+
+    /// Returns the item that `prepare` prints.
+    fn prepare(&self, options: &[&str]) -> Value {
+        let ran = self.run(&[&["prepare", &self.path("m"), "-o", "json"], options].concat());
+        let document: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{}", ran.page()));
+        let item = document["items"][0].clone();
+        assert_eq!(ran.code, if item["verdict"] == "ready" { 0 } else { 3 }, "{}", ran.page());
+        item
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).expect("the file exists")
+    }
+}
+
+#[test]
+fn unknown_release_is_not_ready_and_only_a_warning_elsewhere() {
+    let cluster = Offline::with("server.properties", BROKER);
+    assert_eq!(cluster.prepare(&[])["obstacle"], "unknown_release");
+    for command in ["check", "dry-run"] {
+        let ran = cluster.run(&[command]);
+        assert!(ran.code == 0 && ran.stderr.contains("this assumes Kafka 3.9"), "{}", ran.page());
+        assert!(!cluster.run(&[command, "--release=3.9.2"]).stderr.contains("assumes"));
+    }
+
+    assert_eq!(cluster.prepare(&["--release=3.9.2"])["verdict"], "ready");
+    let with_protocol =
+        Offline::with("server.properties", &format!("{BROKER}inter.broker.protocol.version=3.9\n"));
+    assert_eq!(with_protocol.prepare(&[])["verdict"], "ready");
+}
+
+#[test]
+fn old_image_needs_an_upgrade_and_has_no_other_blocker() {
+    for image in [
+        "bitnami/kafka:2",
+        "confluentinc/cp-kafka:7.0.1",
+        "confluentinc/cp-kafka:7.4.0",
+        "bitnami/kafka:3.7.1",
+    ] {
+        let item = Offline::with_image(image).prepare(&[VOTERS]);
+        let findings = item["findings"].as_array().expect("a list").iter();
+        let blockers = findings.filter(|finding| finding["severity"] == "blocker");
+        let checks: Vec<&Value> = blockers.map(|finding| &finding["check"]).collect();
+        assert_eq!(
+            (&item["obstacle"], checks),
+            (&json!("upgrade"), vec![&json!("V01")]),
+            "{image}: {item:#}"
+        );
+    }
+}
+
+#[test]
+fn release_comes_from_the_option_before_the_image() {
+    assert_eq!(Offline::with_image("apache/kafka:3.9.2").prepare(&[VOTERS])["verdict"], "ready");
+    assert_eq!(
+        Offline::with_image("confluentinc/cp-kafka:latest").prepare(&[VOTERS])["obstacle"],
+        "unknown_release"
+    );
+    assert_eq!(
+        Offline::with_image("bitnami/kafka:2").prepare(&[VOTERS, "--release=3.9.2"])["verdict"],
+        "ready"
+    );
+}
+
+#[test]
+fn one_image_does_not_show_the_release_of_other_brokers() {
+    for (other, obstacle) in
+        [("apache/kafka:latest", json!("unknown_release")), ("apache/kafka:3.9.2", Value::Null)]
+    {
+        let cluster = Offline::with_image("apache/kafka:3.9.2");
+        let first = cluster.read("compose.yml");
+        let second = first.replace("services:", "").replace("north", "south").replace("ID: 1", "ID: 2");
+        fs::write(cluster.path("compose.yml"), first + &second.replace("apache/kafka:3.9.2", other))
+            .expect("it is writable");
+        assert_eq!(cluster.prepare(&[VOTERS])["obstacle"], obstacle);
+    }
+}
+
+#[test]
+fn controller_must_not_share_a_file_or_a_service_with_the_broker_on_its_host() {
+    for option in ["--controller-file=/etc/kafka/server.properties", "--controller-service=kafka"] {
+        for (voters, code) in [("--voters=3001@north:9093,3002@c2:9093,3003@c3:9093", 2), (VOTERS, 0)] {
+            let cluster = Offline::with("server.properties", BROKER);
+            let ran = cluster.run(&["prepare", &cluster.path("m"), "--release=3.9.2", voters, option]);
+            assert_eq!((ran.code, ran.stderr.contains("would share")), (code, code == 2), "{}", ran.page());
+        }
+    }
+}
+
+#[test]
+fn hosts_come_from_zookeeper_and_invented_ones_are_never_ready() {
+    let item = Offline::with("server.properties", BROKER).prepare(&["--release=3.9.2"]);
+    assert_eq!(item["voters"], "3001@north:9093,3002@north:9094,3003@north:9095");
+
+    let containers = Offline::with_image("apache/kafka:3.9.2");
+    assert_eq!(containers.prepare(&[])["obstacle"], "unknown_hosts");
+    assert_eq!(containers.prepare(&[])["obstacle"], "unknown_hosts", "the folder does not store them");
+    assert_eq!(containers.prepare(&[VOTERS])["verdict"], "ready");
+}
+
+#[test]
+fn folder_keeps_the_layout_of_the_machines_for_scripts_and_services() {
+    let cluster = Offline::with("server.properties", BROKER);
+    let layout = [
+        "--service-user=stream",
+        "--kafka-home=/srv/kafka/",
+        "--broker-file=/srv/kafka/config/server.properties",
+    ];
+    cluster.prepare(&[&layout[..], &[VOTERS, "--controller-service=quorum.service"]].concat());
+    cluster.prepare(&["--ssh-user=ops"]);
+
+    let service = cluster.read("m/services/quorum.service");
+    let start = "ExecStart=/srv/kafka/bin/kafka-server-start.sh /srv/kafka/config/controller.properties\n";
+    assert!(service.contains("User=stream\n") && service.contains(start), "{service}");
+    kr(&["migrate", "plan", &cluster.path("m"), "--report", &cluster.path("plan.yml")]);
+    for script in ["m/plan.sh", "m/rollback.sh", "plan.yml"].map(|name| cluster.read(name)) {
+        assert!(script.contains("${SSH_USER-ops}") && script.contains("${SERVICE_USER-stream}"), "{script}");
+    }
+}
+
+#[test]
+fn way_to_kafka_4_names_the_clients_of_an_enabled_mechanism() {
+    for (mechanism, is_affected) in [("SCRAM-SHA-512", true), ("PLAIN", false)] {
+        let cluster =
+            Offline::with("server.properties", &format!("{BROKER}sasl.enabled.mechanisms={mechanism}\n"));
+        let ran = cluster.run(&["check", "-o", "json"]);
+        assert_eq!(ran.stdout.contains("librdkafka before 2.6.1"), is_affected, "{}", ran.page());
+    }
+}
+
+#[test]
+fn values_of_a_helm_chart_get_the_way_to_a_check() {
+    let ran = Offline::with("values.yaml", "replicaCount: 3\nzookeeper:\n  enabled: true\n").run(&["check"]);
+    assert!(
+        ran.stderr.contains("values of a Helm chart") && ran.stderr.contains("kubectl exec"),
+        "{}",
+        ran.page()
+    );
+}
