@@ -9,16 +9,16 @@ _MAINS = {
     "zookeeper-shell.sh": "org.apache.zookeeper.ZooKeeperMainWithTlsSupportForKafka -server",
 }
 _SCRIPT = """#!/bin/sh
-exec java $KAFKA_HEAP_OPTS $KAFKA_JVM_PERFORMANCE_OPTS $KAFKA_LOG4J_OPTS $KAFKA_OPTS -cp '{jars}/*' {main} "$@"
+exec java {options} $KAFKA_HEAP_OPTS $KAFKA_JVM_PERFORMANCE_OPTS $KAFKA_LOG4J_OPTS $KAFKA_OPTS -cp '{jars}/*' {main} "$@"
 """
 
 
-def make(version, home):
-    """Writes the start scripts below `home` and returns it."""
+def make(version, home, jars=None, options=""):
+    """Writes the start scripts below `home` and returns it. `options` is shell text for the JVM."""
     scripts = home / "bin"
     scripts.mkdir(parents=True)
     for name, main in _MAINS.items():
         script = scripts / name
-        script.write_text(_SCRIPT.format(jars=CACHE / f"kafka-{version}", main=main))
+        script.write_text(_SCRIPT.format(jars=jars or CACHE / f"kafka-{version}", options=options, main=main))
         script.chmod(0o755)
     return home

@@ -1,9 +1,10 @@
 """Runs the scripts that `kr migrate plan` and `kr migrate rollback plan` write, as an operator does.
 
-Either the site-specific shell functions are replaced, or only `ssh` and `scp`. The replacements call back into this
+Either the site-specific shell functions are replaced, or only `ssh` and the programs of the machines. The replacements call back into this
 process, which manages the nodes.
 """
 
+import getpass
 import json
 import os
 import pathlib
@@ -24,6 +25,9 @@ stop()    { call stop "$1"; }
 restart() { call restart "$1"; }
 format()  { call format "$1" "$3" "$4"; }
 zk()      { call zk "$@"; }
+fetch()   { :; }
+probe()   { :; }
+archive() { false; }
 """
 
 POLL = 0.1
@@ -131,13 +135,18 @@ class Operator:
 
 
 class SshOperator(Operator):
-    """Runs scripts with their own functions. `machines` maps a host and a role to the id of a node."""
+    """Runs scripts with their own functions. Every host is this machine, and the operator stands in for systemd."""
 
-    def __init__(self, cluster, machines):
+    def __init__(self, cluster):
         super().__init__(cluster)
-        self.machines = machines
         del self.env["FUNCTIONS"]
-        for name in ("ssh", "scp"):
+        settings = str(cluster.properties("{id}"))
+        self.env |= {"BROKER_SETTINGS": settings, "CONTROLLER_SETTINGS": settings, "REMOTE_KAFKA_HOME": str(cluster.home)}
+        self.env |= {"BROKER_SERVICE": "broker-{id}", "CONTROLLER_SERVICE": "controller-{id}"}
+
+        self.install("ssh", """sh -c 'shift 2; exec sh -c "$*"' ssh""")
+        self.install("sudo", """sh -c '[ "$2" = -l ] || { shift 3; exec "$@"; }' sudo""")
+        for name in ("systemctl", "kafka-storage.sh"):
             self.install(name, f'"$PYTHON" "$CALLBACK" {name}')
         # As in Kafka's distribution, $KAFKA_OPTS has options for the JVM.
         jvm, *options = java(cluster.version)
@@ -145,42 +154,24 @@ class SshOperator(Operator):
         self.install("zookeeper-shell.sh", f"{jvm} $KAFKA_OPTS {shlex.join(options)} {main} -server")
 
     def _perform(self, words):
+        """Like systemd, it does not wait until a started node is ready."""
         match words:
-            case ["scp", "--", file, target]:
-                self.cluster.put(self._node(*target.split(":")), file)
-            case ["ssh", "--", host, *line]:
-                return self._run_on(host, " ".join(line))
-            case _:
-                return 2, f"unknown operation: {words}"
-        return 0, ""
-
-    def _run_on(self, host, line):
-        """Runs the command line of `ssh`. Like systemd, it does not wait until a started node is ready."""
-        match shlex.split(line):
-            case ["systemctl", "cat", name] | ["sudo", "-n", "-l", "systemctl", _, name] | ["test", "-w", name, *_]:
-                self._node(host, name)
-            case ["command", "-v", "kafka-storage.sh", *_]:
-                pass
-            case ["test", "!", "-e", _, "||", "cat", file]:
-                path = self.cluster.properties(self._node(host, file))
-                return 0, path.read_text() if path.exists() else ""
-            case ["sudo", "systemctl", verb, service]:
+            case ["systemctl", "cat", _]:
+                return 0, f"User={getpass.getuser()}"
+            case ["systemctl", "is-active", service]:
+                return (0, "active") if self.cluster.nodes[_id(service)].poll() is None else (3, "failed")
+            case ["systemctl", "show", *_]:
+                return 0, "NRestarts=0"
+            case ["systemctl", verb, service]:
                 if verb in ("stop", "restart"):
-                    self.cluster.stop(self._node(host, service))
+                    self.cluster.stop(_id(service))
                 if verb in ("start", "restart"):
-                    self.cluster.start(self._node(host, service))
-            case ["kafka-storage.sh", *words, "-c", file]:
-                file = self.cluster.properties(self._node(host, file))
-                done = self.cluster.tools.call("kafka-storage", *words, "-c", file, check=False)
+                    self.cluster.start(_id(service))
+                return 0, ""
+            case ["kafka-storage.sh", *arguments]:
+                done = self.cluster.tools.call("kafka-storage", *arguments, check=False)
                 return int(done.status != "0"), done.out + done.err
-            case _:
-                done = run(["sh", "-c", line], check=False)
-                return done.returncode, (done.stdout + done.stderr).decode()
-        return 0, ""
-
-    def _node(self, host, name):
-        """Id of the node on a host that a service or a properties file belongs to."""
-        return self.machines[host, "controller" if "controller" in name else "broker"]
+        return 2, f"unknown operation: {words}"
 
 
 def _id(node):

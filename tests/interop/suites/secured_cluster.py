@@ -17,8 +17,6 @@ from waiting import until
 BROKERS = (1, 2, 3)
 # Three addresses of this machine stand for three machines, each with a broker and a controller.
 HOSTS = {1: "localhost", 2: "127.0.0.2", 3: "127.0.0.3"}
-MACHINES = {(HOSTS[node], "broker"): node for node in BROKERS}
-MACHINES |= {(HOSTS[node], "controller"): controller for node, controller in zip(BROKERS, CONTROLLERS)}
 _KEYSTORES = [f"{kind}-{node}" for kind in ("node", "renewed") for node in BROKERS]
 PASSWORDS = {name: f"password-of-{name}" for name in ("admin", "shop", "legacy", "encoder", "zookeeper", *_KEYSTORES)}
 PASSWORDS["stores"] = tls.PASSWORD

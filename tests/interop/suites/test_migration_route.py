@@ -13,7 +13,6 @@ import unittest
 from migrating_cluster import CONTROLLERS
 from old_cluster import BROKERS, OldCluster
 from runbook import SshOperator
-from secured_cluster import MACHINES
 from steady_producer import producing
 from versions import NEWEST, ZOOKEEPER
 from waiting import until
@@ -66,7 +65,7 @@ def commands(text):
 class RouteSuite(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(OldCluster("migration-route"))
-        self.operator = SshOperator(self.cluster, MACHINES)
+        self.operator = SshOperator(self.cluster)
         self.folder, self.copies = self.cluster.home / "migration", self.cluster.home / "copies"
         self.copies.mkdir()
         admin = self.cluster.admin

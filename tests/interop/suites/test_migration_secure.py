@@ -1,6 +1,6 @@
 """Migrates a secured Apache Kafka 3.9.2 to dual write, back to ZooKeeper, and to the end.
 
-The folder of `kr migrate prepare` is used as it is: only `ssh` and `scp` are replaced. The first attempt and the
+The folder of `kr migrate prepare` is used as it is: only `ssh` and systemd are replaced. The first attempt and the
 rollback take the credentials from a properties file, the second attempt from a context.
 """
 
@@ -10,7 +10,7 @@ import time
 import unittest
 
 from runbook import SshOperator
-from secured_cluster import BROKERS, MACHINES, PASSWORDS, SecuredCluster
+from secured_cluster import BROKERS, PASSWORDS, SecuredCluster
 from steady_producer import producing
 from waiting import until
 
@@ -21,7 +21,7 @@ class SecureMigrationSuite(unittest.TestCase):
     def setUp(self):
         self.began = time.monotonic()
         self.cluster = self.enterContext(SecuredCluster("migration-secure"))
-        self.operator = SshOperator(self.cluster, MACHINES)
+        self.operator = SshOperator(self.cluster)
         self.folder = self.cluster.home / "migration"
         self.records = []
         admin = self.cluster.admin
