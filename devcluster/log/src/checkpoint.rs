@@ -9,7 +9,7 @@ use std::path::Path;
 
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 
-use crate::disk::Disk;
+use crate::disk::{Chore, Disk};
 use crate::epoch_cache::{EpochCache, EpochStart};
 use crate::error::{IoContext, LogError};
 
@@ -40,13 +40,13 @@ pub fn read_offsets(disk: &dyn Disk, path: &Path) -> Result<Offsets, LogError> {
 
 /// Replaces a file with lines of the form `topic partition offset`.
 ///
-/// **Durability:** the file is durable when the function returns.
+/// **Durability:** this is a [`Chore`], which makes the file durable.
 pub fn write_offsets(disk: &dyn Disk, path: &Path, offsets: &Offsets) -> Result<(), LogError> {
     let mut text = format!("{VERSION}\n{}\n", offsets.len());
     for ((topic, partition), offset) in offsets {
         writeln!(text, "{topic} {partition} {offset}").expect("a string takes every write");
     }
-    disk.replace(path, text.as_bytes()).at("write", path)
+    disk.defer(Chore::replace(path.to_owned(), text.as_bytes())).at("write", path)
 }
 
 /// Reads the `leader-epoch-checkpoint` of a partition. A missing file counts as empty.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use kr_wire::ids::Offset;
 
-use crate::disk::{Disk, DiskFile};
+use crate::disk::{Chore, Disk, DiskFile};
 use crate::error::{IoContext, LogError};
 use crate::layout::{FileKind, Leftover, offset_file};
 
@@ -38,10 +38,11 @@ impl Dir {
         self.disk.open(&path, create).at("open", &path)
     }
 
-    /// Atomically replaces a file that is named after an offset. The content is not durable yet.
+    /// Atomically replaces a file that is named after an offset. This is a [`Chore`], and not durable yet.
     pub(crate) fn put(&self, offset: Offset, kind: FileKind, content: &[u8]) -> Result<(), LogError> {
         let path = self.file(offset, kind);
-        self.disk.put(&path, content, false).at("write", &path)
+        let chore = Chore::Write { path: path.clone(), content: content.into(), is_durable: false };
+        self.disk.defer(chore).at("write", &path)
     }
 
     /// Reads a file that is named after an offset. Returns `None` if it does not exist.
@@ -60,6 +61,20 @@ impl Dir {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error).at("rename", from),
             _ => Ok(()),
         }
+    }
+
+    /// Renames a file as a [`Chore`]. Returns false if it does not exist.
+    pub(crate) fn rename_later(&self, from: &Path, to: &Path) -> Result<bool, LogError> {
+        if !self.disk.exists(from) {
+            return Ok(false);
+        }
+        self.disk.defer(Chore::Rename { from: from.to_owned(), to: to.to_owned() }).at("rename", from)?;
+        Ok(true)
+    }
+
+    /// Deletes a file as a [`Chore`]. A missing file is not an error.
+    pub(crate) fn remove_later(&self, path: &Path) -> Result<(), LogError> {
+        self.disk.defer(Chore::Remove(path.to_owned())).at("remove", path)
     }
 
     /// Makes changes of file names in the directory durable.

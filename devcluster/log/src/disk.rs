@@ -3,6 +3,7 @@
 //! Paths are absolute. Only one owner may write to a file at a time, which is not checked. Content is durable only
 //! after [`DiskFile::sync`], and file names only after [`Disk::sync_dir`]. The exception is [`Disk::replace`].
 
+mod chore;
 #[cfg(target_os = "linux")]
 #[expect(clippy::disallowed_types, reason = "part of the real disk")]
 mod linux;
@@ -18,6 +19,7 @@ use std::os::fd::BorrowedFd;
 use std::path::Path;
 use std::sync::Arc;
 
+pub use chore::Chore;
 pub use real::{DirLock, RealDisk};
 
 /// File system. The simulator and the tests have their own implementation.
@@ -45,6 +47,13 @@ pub trait Disk: Send + Sync + Debug {
     fn exists(&self, path: &Path) -> bool;
     /// Returns the free space of the file system that contains a path.
     fn free_space(&self, path: &Path) -> io::Result<FreeSpace>;
+
+    /// Performs a chore, now or later. All later operations see its effect.
+    ///
+    /// **Durability:** even a killed process loses the chores that are pending, until [`Disk::sync_dir`] is called.
+    fn defer(&self, chore: Chore) -> io::Result<()> {
+        chore.perform(self)
+    }
 
     /// Replaces a file atomically: writes `<name>.tmp`, syncs it, renames it, and syncs the directory.
     ///

@@ -1,8 +1,8 @@
 //! Kafka's log on disk: segments, indexes, leader epochs, producer state and checkpoints.
 //!
 //! All operations are synchronous and access the disk through [`Disk`]. A [`Log`] writes only to the page cache. To
-//! make data durable, a driver requests the files with [`Log::unflushed`], syncs them, and calls [`Log::flushed`]. The
-//! exceptions are small files that are replaced atomically. They are synced immediately.
+//! make data durable, a driver requests the files with [`Log::unflushed`], syncs them, and calls [`Log::flushed`].
+//! Indexes, checkpoints and deletions are [`Chore`]s, which [`Housekeeping`] leaves to another thread.
 //!
 //! Apache Kafka can load directories written by this crate, and vice versa.
 
@@ -20,6 +20,7 @@ mod dir;
 mod disk;
 mod epoch_cache;
 mod error;
+mod housekeeping;
 mod index;
 mod lazy;
 mod log;
@@ -32,9 +33,10 @@ mod validate;
 
 pub use cleaner::{CleanedSegment, CleanerLimits, Cleaning, CleaningId, CleaningStep, pause_after};
 pub use config::{CleanupPolicy, Compression, LogConfig, TimestampType};
-pub use disk::{DirEntry, DirLock, Disk, DiskFile, FreeSpace, RealDisk};
+pub use disk::{Chore, DirEntry, DirLock, Disk, DiskFile, FreeSpace, RealDisk};
 pub use epoch_cache::{EpochCache, EpochEnd, EpochStart};
 pub use error::{AppendError, LogError, ReadError, RecordError};
+pub use housekeeping::Housekeeping;
 pub use index::AbortedTransaction;
 pub use log::{
     Appended, DeletedSegment, Dirt, FlushMark, FlushRequest, FoundTimestamp, Log, OpenLog, Recovered,

@@ -273,7 +273,7 @@ impl Segment {
         // Aborted transactions that were not loaded have not changed.
         match self.aborted.get().map(Vec::as_slice) {
             None => Ok(()),
-            Some([]) => dir.remove(&dir.file(self.base, FileKind::TransactionIndex)),
+            Some([]) => dir.remove_later(&dir.file(self.base, FileKind::TransactionIndex)),
             Some(aborted) => {
                 let content: Vec<u8> = aborted.iter().flat_map(transaction::encode).collect();
                 dir.put(self.base, FileKind::TransactionIndex, &content)

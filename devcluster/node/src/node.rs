@@ -324,6 +324,7 @@ impl Node {
 
     /// Runs all parts until none of them has work left.
     fn settle(&mut self) {
+        self.handle_failed_chores();
         self.tick();
         loop {
             let mut moved = self.apply_committed();
@@ -345,6 +346,23 @@ impl Node {
             }
         }
         self.force_late_shutdown();
+        self.env.continue_housekeeping();
+    }
+
+    /// Returns the chores of the node, which a driver finishes before it lets others use the files.
+    pub fn housekeeping(&self) -> &kr_log::Housekeeping {
+        &self.env.housekeeping
+    }
+
+    /// Handles the errors of chores like those of other disk operations.
+    fn handle_failed_chores(&mut self) {
+        for error in self.env.housekeeping.take_failures() {
+            let handled =
+                self.with_broker(|broker| broker.replica_driver().storage_failed(&error, "keep its files"));
+            if handled.is_none() {
+                self.env.fatal(error.to_string());
+            }
+        }
     }
 
     /// Runs the tasks of all parts that are due.
@@ -484,6 +502,8 @@ impl Node {
             (Ok(()), FlushPurpose::Partition { key, mark }) => {
                 self.with_broker(|broker| broker.replica_driver().partition_flushed(key, mark));
             }
+            // `settle` handles the errors of chores, because any thread may have met them.
+            (_, FlushPurpose::Housekeeping) => {}
             // After a failed fsync, the operating system may have discarded the unwritten data. The log can then no
             // longer be trusted.
             (Err(error), FlushPurpose::Metadata { .. }) => {
@@ -563,6 +583,11 @@ impl Node {
             return;
         }
         if let Some(Err(error)) = self.broker.take().map(|broker| broker.close(&self.env)) {
+            return self.env.fatal(format!("cannot close the logs: {error}"));
+        }
+
+        self.env.housekeeping.finish();
+        if let Some(error) = self.env.housekeeping.take_failures().pop() {
             return self.env.fatal(format!("cannot close the logs: {error}"));
         }
         self.env.has_stopped = true;

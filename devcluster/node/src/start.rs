@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kr_log::meta_properties::MetaProperties;
-use kr_log::{Disk, Log, LogConfig, LogError, OpenLog, TailCache, clean_shutdown, layout};
+use kr_log::{Disk, Housekeeping, Log, LogConfig, LogError, OpenLog, TailCache, clean_shutdown, layout};
 use kr_metadata::controller::ControllerConfig;
 use kr_metadata::{bootstrap, snapshot};
 use kr_raft::{Endpoint, KRAFT_VERSIONS, Raft, SnapshotId, Stored, Timers, Voter as RaftVoter, VoterSet};
@@ -198,6 +198,8 @@ impl Node {
 
 /// Loads the components of a node from its directories.
 fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) -> Result<Node, StartError> {
+    let housekeeping = Housekeeping::new(disk);
+    let disk: Arc<dyn Disk> = Arc::new(housekeeping.clone());
     let settings = Settings::read(&config)?;
     check_key_sets(&settings.listeners, &*disk).map_err(SettingsError::from)?;
     let meta = MetaProperties::read(&*disk, &config.log_dir)?
@@ -227,7 +229,7 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
         Broker::new(found, &settings, &mut rng, now)
     });
     Ok(Node::new(
-        Env::new(config, settings, disk, log_dirs, rng, now),
+        Env::new(config, settings, housekeeping, log_dirs, rng, now),
         quorum,
         controller,
         broker,

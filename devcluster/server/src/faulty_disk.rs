@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use kr_log::{DirEntry, Disk, DiskFile, FreeSpace, RealDisk};
+use kr_log::{DirEntry, Disk, DiskFile, FreeSpace, RealDisk, layout};
 use rustix::io::Errno;
 
 use crate::syncs::Syncs;
@@ -214,7 +214,11 @@ impl Disk for FaultyDisk {
     fn put(&self, path: &Path, content: &[u8], sync: bool) -> io::Result<()> {
         self.shared.check(path, Operation::NeedsSpace)?;
         let waits = sync && self.shared.syncs.waits_for(path);
-        self.real.put(path, content, waits)?;
+        if !waits && path.ends_with(layout::QUORUM_STATE) && self.real.exists(path) {
+            overwrite(&*self.real.open(path, false)?, content)?;
+        } else {
+            self.real.put(path, content, waits)?;
+        }
         if sync && !waits {
             self.shared.syncs.defer_file(path)?;
         }
@@ -222,6 +226,17 @@ impl Disk for FaultyDisk {
         locked(&self.shared.unsynced_from).insert(path.to_owned(), Arc::new(unsynced_from.into()));
         Ok(())
     }
+}
+
+/// Replaces a line of JSON with one write, which a killed process cannot tear. Blanks cover the rest of a longer line.
+///
+/// An election waits for this. Before ext4 renames a file over another, it starts to write it to the drive, which takes seconds
+/// if that is busy.
+fn overwrite(file: &dyn DiskFile, line: &[u8]) -> io::Result<()> {
+    let old_len = usize::try_from(file.len()?).unwrap_or_default();
+    let mut padded = line.to_vec();
+    padded.resize(old_len.max(line.len()), b' ');
+    file.write_at(&padded, 0)
 }
 
 #[derive(Debug)]

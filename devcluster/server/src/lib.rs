@@ -64,6 +64,11 @@ pub trait Core: 'static {
         None
     }
 
+    /// Returns the chores of the machine's disk.
+    fn housekeeping(&self) -> Option<kr_log::Housekeeping> {
+        None
+    }
+
     /// Returns the state of the machine.
     fn status(&self) -> Self::Status;
 }

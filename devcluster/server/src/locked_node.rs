@@ -2,7 +2,7 @@
 
 use std::io;
 
-use kr_log::DirLock;
+use kr_log::{DirLock, Housekeeping};
 use kr_node::{
     Event, ForcedRebalance, GroupAction, Node, NodeStatus, Observation, ObservedDetail, Output, SocketRules,
 };
@@ -90,6 +90,10 @@ impl Core for LockedNode {
         let rebalances = self.node.force_rebalance(only, action, now);
         self.report_requests();
         rebalances
+    }
+
+    fn housekeeping(&self) -> Option<Housekeeping> {
+        Some(self.node.housekeeping().clone())
     }
 
     fn status(&self) -> NodeStatus {

@@ -117,6 +117,7 @@ fn run<C: Core>(
             Err(reason) => return Exit::NotStarted(reason),
         }
     }
+    let housekeeping = core.housekeeping();
     let node = NodeLoop {
         cleaners: CleanerThreads::new(mailbox.control.clone(), mailbox.sender.clone()),
         core,
@@ -142,6 +143,12 @@ fn run<C: Core>(
         drop(spawn_local(sweep::run(hub)));
         spawn_local(node.run()).await
     });
+
+    // The sockets close first, so that a failover does not wait for a chore that is still running.
+    drop(runtime);
+    if let Some(housekeeping) = housekeeping {
+        housekeeping.finish();
+    }
     ended.unwrap_or_else(|error| match error.try_into_panic() {
         Ok(panic) => Exit::Panicked(panics::describe(&*panic)),
         Err(_) => Exit::Killed,
@@ -240,6 +247,9 @@ impl<C: Core> NodeLoop<C> {
             // Sending fails if the caller has stopped waiting.
             NodeMessage::Status(answer) => drop(answer.send(self.core.status())),
             NodeMessage::Freeze(confirm, ended) => {
+                if let Some(housekeeping) = self.core.housekeeping() {
+                    housekeeping.finish();
+                }
                 let _ = confirm.send(());
                 self.mailbox.control.wait_until_closed(&ended);
             }

@@ -16,7 +16,7 @@ use kr_log::{Disk as _, RealDisk, layout};
 /// Time for which deferred syncs are collected.
 const DELAY: Duration = Duration::from_secs(1);
 
-/// Small files of a log directory that a node writes on its own thread.
+/// Small files of a log directory that an election or a start waits for, or that are written often.
 const BOOKKEEPING: [&str; 7] = [
     layout::QUORUM_STATE,
     layout::META_PROPERTIES,

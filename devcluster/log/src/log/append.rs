@@ -283,7 +283,6 @@ impl Log {
 
     /// Closes the active segment and starts a new one at `base`. Can be called again after an error.
     pub(super) fn roll_to(&mut self, base: Offset, now: Now) -> Result<(), LogError> {
-        self.save_epochs()?;
         self.snapshot_producers(base)?;
         let active = self.segments.last_mut().expect("a log has at least one segment");
         if self.config.preallocate {

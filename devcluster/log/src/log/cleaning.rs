@@ -6,7 +6,7 @@ use kr_wire::time::Now;
 
 use super::{DeletedFile, Log};
 use crate::cleaner::{CleanedSegment, CleanerLimits, Cleaning, CleaningId, CleaningInput, Source};
-use crate::error::{IoContext, LogError};
+use crate::error::LogError;
 use crate::layout::{FileKind, Leftover};
 use crate::lazy::Empty;
 use crate::segment::Segment;
@@ -182,14 +182,14 @@ impl Log {
         let batches_last = || FileKind::OF_SEGMENT.into_iter().rev();
         for kind in batches_last() {
             let from = self.dir.leftover(base, kind, Leftover::Cleaned);
-            self.dir.rename(&from, &self.dir.leftover(base, kind, Leftover::Swap))?;
+            self.dir.rename_later(&from, &self.dir.leftover(base, kind, Leftover::Swap))?;
         }
         for old in &cleaned.replaces {
             self.schedule_deletion(*old, now)?;
         }
         for kind in batches_last() {
             let from = self.dir.leftover(base, kind, Leftover::Swap);
-            self.dir.rename(&from, &self.dir.file(base, kind))?;
+            self.dir.rename_later(&from, &self.dir.file(base, kind))?;
         }
         let segment = Segment::sealed(base, next, cleaned.size, now.wall_ms);
         self.segments.splice(replaced, [segment]);
@@ -203,14 +203,11 @@ impl Log {
     pub(super) fn schedule_deletion(&mut self, base: Offset, now: Now) -> Result<(), LogError> {
         // The batches are renamed last. After a crash in between, the segment is recovered and later deleted again.
         for kind in FileKind::OF_SEGMENT.into_iter().rev() {
-            let path = self.dir.file(base, kind);
-            if !self.dir.disk.exists(&path) {
-                continue;
-            }
             let aside = self.dir.leftover(base, kind, Leftover::Deleted);
-            self.dir.disk.rename(&path, &aside).at("rename", &path)?;
-            self.deleted_files
-                .push(DeletedFile { at: now.mono + self.config.file_delete_delay, path: aside });
+            if self.dir.rename_later(&self.dir.file(base, kind), &aside)? {
+                self.deleted_files
+                    .push(DeletedFile { at: now.mono + self.config.file_delete_delay, path: aside });
+            }
         }
         Ok(())
     }
@@ -219,7 +216,7 @@ impl Log {
     fn drop_snapshots_of(&mut self, bases: &[Offset]) -> Result<(), LogError> {
         for base in bases {
             if let Ok(at) = self.snapshots.binary_search(base) {
-                self.dir.remove(&self.dir.file(*base, FileKind::ProducerSnapshot))?;
+                self.dir.remove_later(&self.dir.file(*base, FileKind::ProducerSnapshot))?;
                 self.snapshots.remove(at);
             }
         }

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use super::Log;
 use crate::checkpoint;
-use crate::disk::{Disk, DiskFile};
+use crate::disk::{Chore, Disk, DiskFile};
 use crate::epoch_cache::EpochCache;
 use crate::error::{IoContext, LogError};
 use crate::layout::LEADER_EPOCH_CHECKPOINT;
@@ -68,6 +68,17 @@ impl Log {
         if let Some(save) = self.epochs_to_save() {
             save.sync().at("write", &self.epochs_path())?;
             self.epochs_file.flushed(self.epochs_file.version());
+        }
+        Ok(())
+    }
+
+    /// Writes the epochs as a [`Chore`], so that the next flush does not wait for their file. Only for a log that is always
+    /// recovered from its start, which restores the epochs.
+    pub fn defer_epochs(&mut self) -> Result<(), LogError> {
+        if let Some(save) = self.epochs_to_save() {
+            let chore = Chore::replace(save.path.clone(), save.content.as_bytes());
+            self.dir.disk.defer(chore).at("write", &save.path)?;
+            self.epochs_file.flushed(save.version);
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! Flushes, creation of the directory, producer snapshots, and closing.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use kr_wire::ids::{Offset, Uuid};
@@ -8,7 +8,7 @@ use kr_wire::producer_snapshot;
 
 use super::{FlushMark, FlushRequest, Log};
 use crate::dir::DirSync;
-use crate::disk::DiskFile;
+use crate::disk::{Chore, DiskFile};
 use crate::error::{IoContext, LogError};
 use crate::layout::{DirState, FileKind, PARTITION_METADATA, parse_partition_dir, partition_dir_in};
 use crate::partition_metadata;
@@ -86,7 +86,12 @@ impl Log {
         let content = partition_metadata::content(self.topic_id);
         // Kafka syncs this file immediately, which takes seconds for thousands of partitions. Here, the first flush
         // does it. If the machine fails before that, an incomplete file is treated as missing.
-        self.dir.disk.put(&path, content.as_bytes(), false).at("write", &path)?;
+        let file = self.dir.disk.open(&path, true).at("create", &path)?;
+        if !file.is_empty().at("read", &path)? {
+            file.set_len(0).at("write", &path)?;
+        }
+        file.write_at(content.as_bytes(), 0).at("write", &path)?;
+
         self.made = true;
         self.changed = true;
         self.names += 1;
@@ -184,8 +189,7 @@ impl Log {
         let name = from.file_name().and_then(|name| name.to_str()).and_then(parse_partition_dir);
         let name = name.ok_or_else(|| LogError::corrupt(from, "its name is none of a partition"))?;
         let to = from.with_file_name(partition_dir_in(state, &name.topic, name.partition, id));
-        self.dir.disk.rename(from, &to).at("rename", from)?;
-        self.dir.disk.sync_dir(to.parent().unwrap_or(Path::new("/"))).at("sync", &to)?;
+        self.dir.disk.defer(Chore::RenameDir { from: from.clone(), to: to.clone() }).at("rename", from)?;
         Ok(Some(to))
     }
 }

@@ -83,7 +83,7 @@ impl Log {
     fn drop_old_snapshots(&mut self) -> Result<(), LogError> {
         let first = self.first_segment_base();
         while self.snapshots.len() > 1 && self.snapshots[0] < first {
-            self.dir.remove(&self.dir.file(self.snapshots[0], FileKind::ProducerSnapshot))?;
+            self.dir.remove_later(&self.dir.file(self.snapshots[0], FileKind::ProducerSnapshot))?;
             self.snapshots.remove(0);
             self.names += 1;
         }
@@ -101,6 +101,6 @@ impl Log {
             std::mem::take(&mut self.deleted_files).into_iter().partition(|file| file.at <= now.mono);
         self.deleted_files = later;
         let due: Vec<DeletedFile> = due;
-        due.iter().try_for_each(|file| self.dir.remove(&file.path))
+        due.iter().try_for_each(|file| self.dir.remove_later(&file.path))
     }
 }

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
 use std::sync::Arc;
 
-use kr_log::{Disk, DiskFile, FlushMark};
+use kr_log::{Disk, DiskFile, FlushMark, Housekeeping};
 use kr_raft::FlushId;
 use kr_wire::ids::Uuid;
 use kr_wire::message::RequestKind;
@@ -41,6 +41,8 @@ pub(crate) enum FlushPurpose {
     Metadata { id: FlushId, mark: FlushMark },
     /// Flush of a partition's log, which shortens the recovery at the next start.
     Partition { key: PartitionKey, mark: FlushMark },
+    /// Round of the chores that the node has deferred.
+    Housekeeping,
 }
 
 /// Event that a node causes itself.
@@ -64,6 +66,9 @@ pub(crate) struct Env {
     pub(crate) mutes: Mutes,
     pub(crate) held: Held,
     pub(crate) disk: Arc<dyn Disk>,
+    /// Chores of that disk.
+    pub(crate) housekeeping: Housekeeping,
+    is_housekeeping_running: bool,
     pub(crate) log_dirs: LogDirs,
     pub(crate) now: Now,
     pub(crate) rng: ChaCha8Rng,
@@ -81,11 +86,18 @@ pub(crate) struct Env {
     next_flush: u64,
 }
 
+impl Drop for Env {
+    fn drop(&mut self) {
+        // A round that the driver still has must not change the files of the next run.
+        self.housekeeping.discard();
+    }
+}
+
 impl Env {
     pub(crate) fn new(
         config: NodeConfig,
         settings: Settings,
-        disk: Arc<dyn Disk>,
+        housekeeping: Housekeeping,
         log_dirs: LogDirs,
         rng: ChaCha8Rng,
         now: Now,
@@ -106,7 +118,9 @@ impl Env {
             has_dynamic_listeners: false,
             config,
             settings,
-            disk,
+            disk: Arc::new(housekeeping.clone()),
+            housekeeping,
+            is_housekeeping_running: false,
             log_dirs,
             now,
             rng,
@@ -137,7 +151,22 @@ impl Env {
 
     /// Removes a flush that has ended, and returns its purpose.
     pub(crate) fn flush_ended(&mut self, token: FlushToken) -> Option<FlushPurpose> {
-        self.flushes.remove(&token)
+        let purpose = self.flushes.remove(&token)?;
+        if matches!(purpose, FlushPurpose::Housekeeping) {
+            self.is_housekeeping_running = false;
+        }
+        Some(purpose)
+    }
+
+    /// Asks the driver for the next round of chores, unless one is running.
+    pub(crate) fn continue_housekeeping(&mut self) {
+        if self.is_housekeeping_running || self.has_stopped {
+            return;
+        }
+        if let Some(round) = self.housekeeping.next_round() {
+            self.is_housekeeping_running = true;
+            self.flush(vec![round], FlushPurpose::Housekeeping);
+        }
     }
 
     /// Stops the node after an unrecoverable error.

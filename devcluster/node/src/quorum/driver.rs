@@ -247,7 +247,8 @@ impl QuorumDriver<'_> {
     }
 
     fn flush_metadata(&mut self, id: FlushId) {
-        match self.quorum.log.unflushed() {
+        let log = &mut self.quorum.log;
+        match log.defer_epochs().and_then(|()| log.unflushed()) {
             Ok(Some(request)) => {
                 self.env.flush(request.files, FlushPurpose::Metadata { id, mark: request.mark });
             }

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use kr_log::Disk;
 use kr_log::layout::{self, SnapshotFileState};
+use kr_log::{Chore, Disk};
 use kr_metadata::{Image, snapshot};
 use kr_raft::{Election, Snapshot, SnapshotId, VoterSet};
 use kr_wire::quorum_state::{QuorumState, QuorumStateVersion};
@@ -103,9 +103,10 @@ impl QuorumStore {
         }
         let mut found = Vec::new();
         for entry in self.disk.list(&self.dir).map_err(io_error("list", &self.dir))? {
-            let Some(file) = layout::parse_snapshot_file(&entry.name) else { continue };
+            let unfinished = entry.name.strip_suffix(".tmp");
+            let Some(file) = layout::parse_snapshot_file(unfinished.unwrap_or(&entry.name)) else { continue };
             let id = SnapshotId { end: file.end_offset, epoch: file.epoch };
-            match file.state {
+            match if unfinished.is_some() { SnapshotFileState::Part } else { file.state } {
                 SnapshotFileState::Part | SnapshotFileState::Deleted => {
                     let path = self.dir.join(&entry.name);
                     self.disk.remove_file(&path).map_err(io_error("remove", &path))?;
@@ -186,29 +187,16 @@ impl QuorumStore {
         let part = self.part_path(id);
         let loaded = self.load(&part)?;
         self.disk.open(&part, false).and_then(|file| file.sync()).map_err(io_error("sync", &part))?;
-        self.freeze(&part, id)?;
+        self.disk.rename(&part, &self.snapshot_path(id)).map_err(io_error("rename", &part))?;
+        self.disk.sync_dir(&self.dir).map_err(io_error("sync", &self.dir))?;
         Ok(loaded)
     }
 
-    /// Writes a snapshot that this node created. It is durable when the function returns.
+    /// Writes a snapshot that this node created, as a chore. It is durable before the segments that it covers are deleted.
     pub(crate) fn write_snapshot(&self, id: SnapshotId, bytes: &[u8]) -> Result<Snapshot, StoreError> {
-        let part = self.part_path(id);
-        let file = self.disk.open(&part, true).map_err(io_error("open", &part))?;
-        file.set_len(0)
-            .and_then(|()| file.write_at(bytes, 0))
-            .and_then(|()| file.sync())
-            .map_err(io_error("write", &part))?;
-        drop(file);
-        self.freeze(&part, id)?;
-        Ok(Snapshot { id, size: bytes.len() as i64 })
-    }
-
-    fn freeze(&self, part: &Path, id: SnapshotId) -> Result<(), StoreError> {
         let path = self.snapshot_path(id);
-        self.disk
-            .rename(part, &path)
-            .and_then(|()| self.disk.sync_dir(&self.dir))
-            .map_err(io_error("rename", part))
+        self.disk.defer(Chore::replace(path.clone(), bytes)).map_err(io_error("write", &path))?;
+        Ok(Snapshot { id, size: bytes.len() as i64 })
     }
 
     /// Returns the size of a snapshot in bytes.
@@ -219,7 +207,7 @@ impl QuorumStore {
     /// Deletes an old snapshot.
     pub(crate) fn remove_snapshot(&self, id: SnapshotId) -> Result<(), StoreError> {
         let path = self.snapshot_path(id);
-        self.disk.remove_file(&path).map_err(io_error("remove", &path))
+        self.disk.defer(Chore::Remove(path.clone())).map_err(io_error("remove", &path))
     }
 
     fn snapshot_path(&self, id: SnapshotId) -> PathBuf {

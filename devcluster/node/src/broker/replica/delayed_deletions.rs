@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use kr_log::Chore;
+
 use super::ReplicaDriver;
 use crate::partition_key::PartitionKey;
 
@@ -47,7 +49,7 @@ impl ReplicaDriver<'_> {
             }
             if let Some((_, dir)) = dirs.pop_first() {
                 // The error is ignored, because leftovers only use disk space and are deleted at the next start.
-                let _ = self.env.disk.remove_dir_all(&dir);
+                let _ = self.env.disk.defer(Chore::RemoveDir(dir));
             }
         }
         if let Some(error) = failed {

@@ -467,8 +467,7 @@ impl ReplicaDriver<'_> {
         })();
         let went_back = partition.log.recovery_point() < recovery_point;
         if went_back {
-            // The recovery point has decreased, so the old one must not be used at the next start.
-            self.checkpoint_recovery_points();
+            self.checkpoint_truncation();
         }
         match result {
             Ok(()) => true,
@@ -506,6 +505,6 @@ impl ReplicaDriver<'_> {
         if let Err(error) = result {
             return self.storage_failed(&error, &format!("write the log of {label}"));
         }
-        self.checkpoint_recovery_points();
+        self.checkpoint_truncation();
     }
 }

@@ -316,6 +316,14 @@ impl Replicas {
         for (_, delayed_deletions) in self.delayed_deletions.dirs {
             let _ = disk.remove_dir_all(&delayed_deletions);
         }
+        // The file of a clean shutdown must not overtake the checkpoints.
+        for dir in dirs {
+            disk.sync_dir(dir).map_err(|source| LogError::Io {
+                action: "sync",
+                path: dir.clone(),
+                source,
+            })?;
+        }
         Ok(())
     }
 }

@@ -156,6 +156,10 @@ impl ReplicaDriver<'_> {
         partition.flushed_at = now.mono;
         let old = std::mem::replace(&mut partition.log, log);
         if let Some(dir) = old.mark_deleted(id)? {
+            // After a crash, the original must not be taken for the log that has the next records.
+            let parent = dir.parent().unwrap_or(&dir);
+            let synced = self.env.disk.sync_dir(parent);
+            synced.map_err(|source| LogError::Io { action: "sync", path: parent.to_owned(), source })?;
             self.schedule_dir_deletion(dir);
         }
         self.log_placed(key);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kr_log::layout;
+use kr_log::{LogError, layout};
 use kr_wire::ids::{BrokerEpoch, Offset};
 use kr_wire::time::{Mono, Now};
 
@@ -76,6 +76,20 @@ impl ReplicaDriver<'_> {
     pub(crate) fn checkpoint_recovery_points(&mut self) {
         self.write_checkpoints(layout::RECOVERY_POINT_CHECKPOINT, |p| after_zero(p.log.recovery_point()));
         self.checkpoint_log_starts();
+    }
+
+    /// Writes the checkpoints after a recovery point has decreased, and waits for them. The next start must not trust the
+    /// records that are appended below the old one.
+    pub(super) fn checkpoint_truncation(&mut self) {
+        self.checkpoint_recovery_points();
+        for dir in self.env.log_dirs.online() {
+            if let Err(source) = self.env.disk.sync_dir(&dir) {
+                self.storage_failed(
+                    &LogError::Io { action: "sync", path: dir, source },
+                    "write a checkpoint",
+                );
+            }
+        }
     }
 
     fn checkpoint_log_starts(&mut self) {

@@ -1,5 +1,6 @@
 //! Tests of log compaction on a running node: its schedule, the remaining records, and the checkpoint.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,12 +17,14 @@ use kr_wire::topic_ref::TopicRef;
 
 use crate::answers::solo::Solo;
 
-const TOPIC: &str = "settings";
+pub const TOPIC: &str = "settings";
 
 /// Starts a node whose cleaner checks every 100 ms, and whose segments are rolled after one second.
-fn start(configs: &[(&str, &str)]) -> Solo {
+pub fn start(configs: &[(&str, &str)]) -> Solo {
     let mut solo = Solo::start(&[("log.cleaner.backoff.ms", "100"), ("log.roll.ms", "1000")]);
-    let configs = [("cleanup.policy", "compact")].iter().chain(configs).map(|(name, value)| {
+    let configs: BTreeMap<&str, &str> =
+        [("cleanup.policy", "compact")].iter().chain(configs).copied().collect();
+    let configs = configs.iter().map(|(name, value)| {
         CreatableTopicConfig::default()
             .with_name(StrBytes::from_string((*name).to_owned()))
             .with_value(Some(StrBytes::from_string((*value).to_owned())))
@@ -39,7 +42,7 @@ fn start(configs: &[(&str, &str)]) -> Solo {
 }
 
 /// Writes a record with the node's current time. Without a value, it is a tombstone.
-fn write(solo: &mut Solo, key: &str, value: Option<&str>) {
+pub fn write(solo: &mut Solo, key: &str, value: Option<&str>) {
     let mut batch = BatchBuilder::new(Offset(0));
     batch.push(solo.wall_ms(), Some(key.as_bytes()), value.map(str::as_bytes), &[]);
     let request = ProduceRequest {
@@ -58,7 +61,7 @@ fn write(solo: &mut Solo, key: &str, value: Option<&str>) {
 }
 
 /// Returns offset, key and value of all records that a consumer receives.
-fn read(solo: &mut Solo) -> Vec<(i64, String, Option<String>)> {
+pub fn read(solo: &mut Solo) -> Vec<(i64, String, Option<String>)> {
     let mut found = Vec::new();
     let mut from = Offset(0);
     loop {

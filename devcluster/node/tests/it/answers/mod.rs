@@ -8,6 +8,7 @@ mod dead_letters;
 mod delegation_tokens;
 mod fault_errors;
 mod fault_rules;
+mod housekeeping;
 mod log_dirs;
 mod login;
 mod long_tasks;

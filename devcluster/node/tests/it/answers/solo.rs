@@ -36,6 +36,10 @@ pub struct Solo {
     closed: Option<usize>,
     /// Flushes that are held back until [`Solo::release_flushes`]. `None` if flushes complete immediately.
     held: Option<Vec<FlushToken>>,
+    /// The same for flushes that are not urgent, with their files, until [`Solo::release_background_work`].
+    background: Option<Vec<Output>>,
+    /// True if the node has completed a shutdown.
+    pub has_stopped: bool,
     /// Connections from [`Solo::open`]: true if the node has closed them.
     opened: BTreeMap<ConnId, bool>,
     /// Number of times that the node has asked to reload a key store.
@@ -112,6 +116,8 @@ impl Solo {
             lines,
             closed: None,
             held: None,
+            background: None,
+            has_stopped: false,
             opened: BTreeMap::new(),
             reloads: 0,
         };
@@ -153,6 +159,7 @@ impl Solo {
     /// Kills the node and starts it again. Clients connect immediately.
     pub fn restart(&mut self) {
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
+        self.background = None;
         self.node = Node::start(self.config.clone(), disk, 8, self.now).expect("starts again");
         self.connect();
     }
@@ -292,6 +299,26 @@ impl Solo {
         }
     }
 
+    /// Holds back the housekeeping and the flushes of partitions from now on, as a busy disk does.
+    pub fn hold_background_work(&mut self) {
+        self.background = Some(Vec::new());
+    }
+
+    /// Performs the work that was held back. Later work completes immediately.
+    pub fn release_background_work(&mut self) {
+        for output in self.background.take().unwrap_or_default() {
+            let Output::Flush { token, files, .. } = output else { continue };
+            files.iter().try_for_each(|file| file.sync()).expect("the disk is sound");
+            self.handle(Event::Flushed { token, result: Ok(()) });
+        }
+    }
+
+    /// Returns the names in a directory of the node.
+    pub fn file_names(&self, dir: &str) -> Vec<String> {
+        let entries = self.disk.list(&self.config.log_dir.join(dir)).expect("the directory exists");
+        entries.into_iter().map(|entry| entry.name).collect()
+    }
+
     /// Removes a directory, as if its file system had failed.
     pub fn lose_dir(&mut self, path: &str) {
         self.disk.remove_dir_all(Path::new(path)).expect("it was there");
@@ -329,6 +356,10 @@ impl Solo {
                     let pieces = frame.into_iter().map(|piece| piece.into_bytes().expect("readable"));
                     self.sent.push((conn, pieces.collect::<Vec<_>>().concat()));
                 }
+                Output::Flush { urgent: false, .. } if self.background.is_some() => {
+                    self.background.get_or_insert_default().push(output);
+                }
+                Output::Stopped => self.has_stopped = true,
                 Output::Flush { token, files, .. } => {
                     if let Some(held) = &mut self.held {
                         held.push(token);
