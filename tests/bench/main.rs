@@ -14,6 +14,7 @@
 //! line with kcat and `kafka-topics` in a separate table.
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line program prints its results")]
 
+mod busy_disk;
 mod commands;
 mod compaction;
 mod decoding;
@@ -85,7 +86,12 @@ async fn measure(
         }
     };
     if let Some(client) = &options.peer {
-        note(peer::measure(system, client, options).await?);
+        if options.wants(Part::Peer) {
+            note(peer::measure(system, client, options).await?);
+        }
+        if options.wants(Part::BusyDisk) && matches!(system, System::Kr { .. }) {
+            note(busy_disk::measure(system, client, options).await?);
+        }
     }
     if matches!(system, System::Kfake { .. }) {
         return Ok(());

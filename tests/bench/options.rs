@@ -9,7 +9,7 @@ usage: kr-bench [--only PART,...] [--quick] [--gate] [--rounds N] [--profile fas
                 [--no-kr] [--apache SCRIPT --apache-version VERSION] [--kcat PATH] [--kafka-topics COMMAND]
                 [--baseline PATH] [--runs N] [--python PATH] [--peer GO_PROGRAM]
 parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands, decoding,
-footprint, snapshot and peer, which only run when they are named";
+footprint, snapshot, peer and busy, which only run when they are named";
 
 /// A part of the benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,11 +40,13 @@ pub enum Part {
     Snapshot,
     /// Start, writes and many partitions with franz-go, compared with kfake.
     Peer,
+    /// Failovers and writes with franz-go while another process keeps the disk busy.
+    BusyDisk,
 }
 
 impl Part {
     /// All parts by name.
-    const ALL: [(&'static str, Self); 13] = [
+    const ALL: [(&'static str, Self); 14] = [
         ("start", Self::Start),
         ("memory", Self::Memory),
         ("latency", Self::Latency),
@@ -58,6 +60,7 @@ impl Part {
         ("footprint", Self::Footprint),
         ("snapshot", Self::Snapshot),
         ("peer", Self::Peer),
+        ("busy", Self::BusyDisk),
     ];
 }
 
@@ -175,10 +178,11 @@ impl Options {
             (None, None) => {}
             _ => return Err("--apache and --apache-version go together".to_owned()),
         }
-        match (&options.peer, options.wants(Part::Peer)) {
-            (Some(program), true) => options.systems.push(System::Kfake { program: program.clone() }),
-            (None, false) => {}
-            _ => return Err("--peer and the part peer go together".to_owned()),
+        if options.peer.is_some() != (options.wants(Part::Peer) || options.wants(Part::BusyDisk)) {
+            return Err("--peer goes together with the parts peer and busy".to_owned());
+        }
+        if options.wants(Part::Peer) {
+            options.systems.extend(options.peer.clone().map(|program| System::Kfake { program }));
         }
         Ok(options)
     }

@@ -79,6 +79,18 @@ async fn time_of_sink(client: &Path, bytes: &str, dir: &Path) -> Result<Duration
 /// Kills a leader just after heavy writes, and returns the longest time without an acknowledgement.
 async fn failover(running: &Running, client: &Path) -> Result<Duration, String> {
     GoClient::start(client, &["rate", &running.bootstrap, "1000"])?.time().await?;
+    silence_of_failover(running, client).await
+}
+
+/// Writes single records for two seconds, and returns the longest time without an acknowledgement.
+pub async fn longest_silence(running: &Running, client: &Path) -> Result<Duration, String> {
+    let mut client = GoClient::start(client, &["silence", &running.bootstrap])?;
+    client.line().await?;
+    client.time().await
+}
+
+/// Like [`longest_silence`], but kills the leader at the start.
+pub async fn silence_of_failover(running: &Running, client: &Path) -> Result<Duration, String> {
     let mut client = GoClient::start(client, &["silence", &running.bootstrap])?;
     let leader = client.line().await?.parse().map_err(|_| "the client has printed no leader")?;
     running.act(FaultAction::Kill, NodeId(leader)).await?;

@@ -146,7 +146,7 @@ func rate(ctx context.Context, client *kgo.Client, size int) time.Duration {
 }
 
 func silence(ctx context.Context, client *kgo.Client) (longest time.Duration) {
-	const topic = "peer-silence"
+	topic := fmt.Sprint("peer-silence-", os.Getpid())
 	create(ctx, client, topic, 1)
 	write(ctx, client, topic, nil)
 	fmt.Println(must(kadm.NewClient(client).ListTopics(ctx, topic))[topic].Partitions[0].Leader)
