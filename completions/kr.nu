@@ -12,6 +12,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -34,6 +35,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -121,6 +123,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -154,6 +157,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -231,6 +235,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -252,6 +257,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -323,6 +329,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -347,6 +354,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -370,6 +378,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -402,6 +411,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -435,6 +445,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -467,6 +478,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -486,6 +498,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -526,6 +539,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -558,6 +572,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -592,6 +607,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -614,6 +630,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -647,6 +664,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -679,6 +697,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -713,6 +732,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -744,6 +764,7 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -768,6 +789,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -814,6 +836,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -855,6 +878,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -876,6 +900,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -936,6 +961,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -968,6 +994,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1000,6 +1027,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1034,6 +1062,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1068,6 +1097,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1102,6 +1132,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1137,6 +1168,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1170,6 +1202,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1203,6 +1236,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1237,6 +1271,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1270,6 +1305,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1303,6 +1339,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1339,6 +1376,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1374,6 +1412,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1409,6 +1448,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1444,6 +1484,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1477,6 +1518,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1513,6 +1555,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -1544,6 +1587,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1582,6 +1626,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1621,6 +1666,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
     --quiet(-q)               # Print only errors and warnings to stderr
@@ -1675,6 +1721,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1697,6 +1744,7 @@ module completions {
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1718,6 +1766,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1759,6 +1808,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1800,6 +1850,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1842,6 +1893,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1881,6 +1933,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1915,6 +1968,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1956,6 +2010,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1979,6 +2034,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2015,6 +2071,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2052,6 +2109,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2088,6 +2146,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2126,6 +2185,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2163,6 +2223,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2195,6 +2256,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2233,6 +2295,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2273,6 +2336,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2308,6 +2372,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2345,6 +2410,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2378,6 +2444,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2465,6 +2532,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2550,6 +2618,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2572,6 +2641,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2610,6 +2680,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2651,6 +2722,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2690,6 +2762,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2727,6 +2800,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2774,6 +2848,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2815,6 +2890,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2853,6 +2929,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2893,6 +2970,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2928,6 +3006,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2968,6 +3047,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2990,6 +3070,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3024,6 +3105,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3046,6 +3128,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3082,6 +3165,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3118,6 +3202,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3140,6 +3225,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3174,6 +3260,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3196,6 +3283,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3227,6 +3315,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3249,6 +3338,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3280,6 +3370,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3314,6 +3405,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3348,6 +3440,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3382,6 +3475,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3404,6 +3498,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3445,6 +3540,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3480,6 +3576,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3502,6 +3599,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3540,6 +3638,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3579,6 +3678,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3614,6 +3714,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3649,6 +3750,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3671,6 +3773,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3708,6 +3811,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3749,6 +3853,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3787,6 +3892,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3823,6 +3929,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3859,6 +3966,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3946,6 +4054,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4031,6 +4140,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4115,6 +4225,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4160,6 +4271,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4227,6 +4339,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4249,6 +4362,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4284,6 +4398,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4325,6 +4440,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4364,6 +4480,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4409,6 +4526,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4450,6 +4568,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4485,6 +4604,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4507,6 +4627,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4538,6 +4659,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4576,6 +4698,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4610,6 +4733,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4618,6 +4742,436 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     subject: string           # Subject
+  ]
+
+  # See and repair the connectors of Kafka Connect
+  export extern "kr connect" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr connect list state" [] {
+    [ "running" "failed" "paused" "stopped" "unassigned" "no-tasks" "changing" ]
+  }
+
+  def "nu-complete kr connect list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the connectors with their true state
+  export extern "kr connect list" [
+    --state: string@"nu-complete kr connect list state" # Only connectors in these states
+    --output(-o): string@"nu-complete kr connect list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    pattern?: string          # Only connectors with this name, in which * stands for any text
+  ]
+
+  def "nu-complete kr connect describe output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the tasks, topics, config and traces of connectors
+  export extern "kr connect describe" [
+    --output(-o): string@"nu-complete kr connect describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Connectors to show
+  ]
+
+  def "nu-complete kr connect restart output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Restart the failed tasks of connectors
+  export extern "kr connect restart" [
+    --all                     # Change all connectors that need it
+    --all-tasks               # Also restart what has not failed: the connector itself and all its tasks
+    --no-wait                 # Do not wait for the result
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr connect restart output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Connectors to change
+  ]
+
+  def "nu-complete kr connect apply output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Create or update connectors from files
+  export extern "kr connect apply" [
+    --name: string            # Name of the connector, instead of the one in the file
+    --no-wait                 # Do not wait for the result
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr connect apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...files: string          # JSON or properties files of connectors; - is standard input
+  ]
+
+  def "nu-complete kr connect pause output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Pause connectors
+  export extern "kr connect pause" [
+    --all                     # Change all connectors that need it
+    --no-wait                 # Do not wait for the result
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr connect pause output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Connectors to change
+  ]
+
+  def "nu-complete kr connect resume output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Resume paused or stopped connectors
+  export extern "kr connect resume" [
+    --all                     # Change all connectors that need it
+    --no-wait                 # Do not wait for the result
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr connect resume output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Connectors to change
+  ]
+
+  def "nu-complete kr connect stop output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Stop connectors, and end their tasks
+  export extern "kr connect stop" [
+    --all                     # Change all connectors that need it
+    --no-wait                 # Do not wait for the result
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr connect stop output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Connectors to change
+  ]
+
+  def "nu-complete kr connect delete output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Delete connectors
+  export extern "kr connect delete" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr connect delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Connectors to delete
+  ]
+
+  # List and reset the offsets of a connector
+  export extern "kr connect offset" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr connect offset list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the offsets of a connector
+  export extern "kr connect offset list" [
+    --output(-o): string@"nu-complete kr connect offset list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name: string              # Name of the connector
+  ]
+
+  def "nu-complete kr connect offset reset output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove all offsets of a stopped connector
+  export extern "kr connect offset reset" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr connect offset reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name: string              # Name of the connector
+  ]
+
+  def "nu-complete kr connect plugins output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the plugins that a worker has installed
+  export extern "kr connect plugins" [
+    --all                     # Also list converters, transformations and predicates
+    --output(-o): string@"nu-complete kr connect plugins output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Show the partition that a record key belongs to
@@ -4632,6 +5186,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4669,6 +5224,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4706,6 +5262,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4738,6 +5295,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4777,6 +5335,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4808,6 +5367,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4815,7 +5375,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    name?: string             # Partition (orders-0), topic, group or node id [default: the whole cluster]
+    name?: string             # Partition (orders-0), topic, group, connector or node id [default: the whole cluster]
   ]
 
   def "nu-complete kr watch kinds" [] {
@@ -4848,6 +5408,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4885,6 +5446,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4915,6 +5477,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4937,6 +5500,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4968,6 +5532,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4999,6 +5564,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5033,6 +5599,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5064,6 +5631,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5101,6 +5669,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5122,6 +5691,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5154,6 +5724,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5185,6 +5756,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5219,6 +5791,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5252,6 +5825,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5274,6 +5848,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5308,6 +5883,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5343,6 +5919,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5377,6 +5954,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5412,6 +5990,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5447,6 +6026,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5480,6 +6060,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5502,6 +6083,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5533,6 +6115,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5567,6 +6150,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5601,6 +6185,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5636,6 +6221,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5658,6 +6244,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5689,6 +6276,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5721,6 +6309,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5743,6 +6332,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5774,6 +6364,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5805,6 +6396,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5839,6 +6431,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5874,6 +6467,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5896,6 +6490,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5929,6 +6524,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5963,6 +6559,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5997,6 +6594,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6032,6 +6630,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6067,6 +6666,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6090,6 +6690,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6111,6 +6712,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6152,6 +6754,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6192,6 +6795,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6233,6 +6837,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6273,6 +6878,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6314,6 +6920,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6354,6 +6961,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6385,6 +6993,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6425,6 +7034,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6457,6 +7067,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6491,6 +7102,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6513,6 +7125,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6545,6 +7158,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6579,6 +7193,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6600,6 +7215,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6642,6 +7258,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6674,6 +7291,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6707,6 +7325,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6729,6 +7348,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6765,6 +7385,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6796,6 +7417,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6829,6 +7451,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6866,6 +7489,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6900,6 +7524,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6933,6 +7558,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6955,6 +7581,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6987,6 +7614,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7020,6 +7648,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7055,6 +7684,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7087,6 +7717,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7119,6 +7750,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7152,6 +7784,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7173,6 +7806,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7204,6 +7838,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7235,6 +7870,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7271,6 +7907,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7304,6 +7941,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7326,6 +7964,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7393,6 +8032,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7453,6 +8093,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7507,6 +8148,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7580,6 +8222,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7640,6 +8283,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7706,6 +8350,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7728,6 +8373,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7793,6 +8439,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7859,6 +8506,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7925,6 +8573,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -7991,6 +8640,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8057,6 +8707,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8123,6 +8774,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8189,6 +8841,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8255,6 +8908,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8303,6 +8957,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8353,6 +9008,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8414,6 +9070,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8436,6 +9093,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8495,6 +9153,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8537,6 +9196,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8597,6 +9257,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8661,6 +9322,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8704,6 +9366,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8737,6 +9400,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8772,6 +9436,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8793,6 +9458,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8846,6 +9512,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8894,6 +9561,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8949,6 +9617,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -8980,6 +9649,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9014,6 +9684,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9053,6 +9724,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9074,6 +9746,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9105,6 +9778,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9137,6 +9811,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9178,6 +9853,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9217,6 +9893,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9239,6 +9916,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9275,6 +9953,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9307,6 +9986,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9342,6 +10022,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9378,6 +10059,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9400,6 +10082,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9437,6 +10120,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9474,6 +10158,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9512,6 +10197,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9552,6 +10238,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9587,6 +10274,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9619,6 +10307,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9654,6 +10343,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9697,6 +10387,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9731,6 +10422,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9752,6 +10444,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9783,6 +10476,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9814,6 +10508,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9848,6 +10543,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9870,6 +10566,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9901,6 +10598,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9922,6 +10620,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9954,6 +10653,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -9985,6 +10685,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10041,6 +10742,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10097,6 +10799,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10120,6 +10823,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10142,6 +10846,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10183,6 +10888,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10213,6 +10919,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10245,6 +10952,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10268,6 +10976,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10293,6 +11002,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -10316,6 +11026,7 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more

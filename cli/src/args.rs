@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{ArgAction, ArgMatches, Args};
 use clap_complete::{ArgValueCandidates, CompletionCandidate};
+use kr_client::options::service::Service;
 use kr_client::options::tunnel;
 use kr_text::duration::parse_duration;
 
@@ -70,6 +71,10 @@ pub struct GlobalArgs {
     #[arg(long = "schema-registry-url", value_name = "URL", global = true)]
     pub schema_registry_url: Option<String>,
 
+    /// Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    #[arg(long = "connect-url", value_name = "URL", global = true)]
+    pub connect_url: Option<String>,
+
     /// Maximum time to wait for the cluster, such as 30s or 2m
     #[arg(long = "timeout", value_name = "DURATION", global = true, value_parser = parse_duration)]
     pub timeout: Option<Duration>,
@@ -99,14 +104,24 @@ pub(crate) struct TunnelOption {
 }
 
 impl GlobalArgs {
-    /// Returns true if an option says which cluster or registry to use, or how to reach it.
+    /// Returns true if an option says which cluster or service to use, or how to reach it.
     pub(crate) fn selects_cluster(&self) -> bool {
         let lists = [&self.bootstrap, &self.bootstrap_controllers, &self.properties, &self.address_map];
-        let texts = [&self.context, &self.proxy, &self.proxy_command, &self.schema_registry_url];
+        let texts =
+            [&self.context, &self.proxy, &self.proxy_command, &self.schema_registry_url, &self.connect_url];
         lists.iter().any(|list| !list.is_empty())
             || texts.iter().any(|text| text.is_some())
             || self.command_config.is_some()
             || self.sasl_password_stdin
+    }
+
+    /// Returns those of `--schema-registry-url` and `--connect-url` that are set, each with its service and its value.
+    pub(crate) fn service_options(&self) -> impl Iterator<Item = (&'static str, Service, &String)> {
+        let options = [
+            ("--schema-registry-url", Service::Registry, &self.schema_registry_url),
+            ("--connect-url", Service::Connect, &self.connect_url),
+        ];
+        options.into_iter().filter_map(|(flag, service, value)| Some((flag, service, value.as_ref()?)))
     }
 
     /// Returns those of `--address-map`, `--proxy` and `--proxy-command` that are set.

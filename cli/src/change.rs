@@ -5,7 +5,7 @@
 //! let reviewed = change::review(context, Change::DeleteGroups(groups).into()).await?;
 //! change::send_rows(context, &reviewed, &args.change, report, |row| Target::Group(row.group.clone())).await
 //! ```
-//! Copies of records and changes of a schema registry bring their own sender to [`make`] or [`carry_out`].
+//! Copies of records and changes of a schema registry or of connectors bring their own sender to [`make`] or [`carry_out`].
 //!
 //! A dry run prints the verdict, and fails where the real run is known to fail.
 
@@ -14,8 +14,10 @@ use std::pin::Pin;
 use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::journal::{ChangeEnd, Outcome};
+use kr_client::options::service::Service;
 use kr_client::safety::Guard;
 use kr_client::undo::UndoData;
+use kr_connect::Connect;
 use kr_ops::change::{Change, Intent};
 use kr_ops::error::Kind;
 use kr_ops::observer::warn_each;
@@ -61,7 +63,7 @@ pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliErr
 
 async fn verdict(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
     let mut state = State::default();
-    if !intent.changes.iter().all(Change::is_of_registry) {
+    if !intent.changes.iter().all(Change::is_of_service) {
         let client = context.client().await?;
         // The review discards the gaps in what it reads about access, so the earlier ones must be taken first.
         context.collect_incomplete();
@@ -310,49 +312,84 @@ struct PermittedChange {
     cluster_id: Option<String>,
 }
 
+/// Servers that a change is sent to.
+struct Servers {
+    client: Option<Client>,
+    registry: Option<Registry>,
+    connect: Option<Connect>,
+}
+
+impl Servers {
+    async fn of(context: &mut Context, review: &Review) -> Result<Self, CliError> {
+        let changes = |service| review.operations.iter().any(|operation| operation.service() == service);
+        let registry =
+            if changes(Some(Service::Registry)) { Some(context.required_registry()?) } else { None };
+        let connect = if changes(Some(Service::Connect)) { context.connect()? } else { None };
+
+        // A service is changed without its brokers. But only they can tell the cluster of a registry.
+        let has_service = registry.is_some() || connect.is_some();
+        let must_identify = registry.is_some() && context.config.safety.expect_cluster_id.is_some();
+        let needs_brokers = !has_service || changes(None) || must_identify;
+        let client = if needs_brokers { Some(context.client().await?) } else { None };
+        Ok(Self { client, registry, connect })
+    }
+
+    fn guards(&self) -> impl Iterator<Item = &Guard> {
+        let of_client = self.client.iter().map(|client| &*client.options().guard);
+        of_client
+            .chain(self.registry.iter().map(Registry::guard))
+            .chain(self.connect.iter().map(Connect::guard))
+    }
+
+    async fn cluster_id(&self) -> Option<String> {
+        match &self.connect {
+            Some(connect) => connect.worker().await.ok()?.kafka_cluster_id,
+            None => self.client.as_ref()?.view().cluster_id.clone(),
+        }
+    }
+
+    /// Names the service, for the question.
+    fn service(&self) -> Option<String> {
+        let registry =
+            self.registry.as_ref().map(|registry| format!("schema registry {}", registry.urls().join(",")));
+        registry.or_else(|| Some(format!("Kafka Connect {}", self.connect.as_ref()?.urls().join(","))))
+    }
+}
+
 /// Checks a change against the options, the context and the user's answer. Returns `None` for a dry run.
 async fn check_and_confirm(
     context: &mut Context,
     review: &Review,
     change: &ChangeArgs,
 ) -> Result<Option<PermittedChange>, CliError> {
-    let is_of_registry = review.operations.iter().any(|operation| operation.is_of_registry());
-    let registry = is_of_registry.then(|| context.required_registry()).transpose()?;
-    // A registry is changed without its brokers, unless the context wants to know the cluster.
-    let is_only_of_registry =
-        is_of_registry && review.operations.iter().all(|operation| operation.is_of_registry());
-    let client = match is_only_of_registry && context.config.safety.expect_cluster_id.is_none() {
-        true => None,
-        false => Some(context.client().await?),
-    };
-    let guards =
-        || registry.iter().map(Registry::guard).chain(client.iter().map(|client| &*client.options().guard));
+    let servers = Servers::of(context, review).await?;
     if context.config.safety.read_only && !change.dry_run {
         let name = context.config.context_name().unwrap_or_default();
         let message = format!("did not {}: context \"{name}\" is read-only", review.action);
         return Err(CliError::new(Kind::Refused, message)
             .hint("use --dry-run to see what it would do, or select another context"));
     }
-    let cluster_id = client.as_ref().and_then(|client| client.view().cluster_id.clone());
+    let cluster_id = servers.cluster_id().await;
     check_limits(context, review, cluster_id.as_deref())?;
     if change.dry_run {
         print_verdict(context, review);
-        guards().for_each(Guard::begin_dry_run);
-        if let Some(client) = &client {
+        servers.guards().for_each(Guard::begin_dry_run);
+        if let Some(client) = &servers.client {
             client.check_operations(&review.operations).await?;
         }
         return Ok(None);
     }
     // The user should know what the preview could not see before answering.
     context.print_incomplete();
-    let urls = registry.as_ref().map(|registry| registry.urls().join(","));
-    ask_if_required(context, review, change, cluster_id.as_deref(), urls.as_deref())?;
+    ask_if_required(context, review, change, cluster_id.as_deref(), servers.service().as_deref())?;
     for operation in &review.operations {
-        guards().for_each(|guard| guard.consent(*operation));
+        servers.guards().for_each(|guard| guard.consent(*operation));
     }
-    Ok(Some(PermittedChange {
-        cluster_id: client.and_then(|client| cluster_identity(&client, &context.environment)),
-    }))
+    let identity = match &servers.client {
+        Some(client) => cluster_identity(client, &context.environment),
+        None => cluster_id,
+    };
+    Ok(Some(PermittedChange { cluster_id: identity }))
 }
 
 /// Returns an error if the context expects another cluster, or allows only smaller changes.
@@ -363,8 +400,11 @@ fn check_limits(context: &Context, review: &Review, cluster_id: Option<&str>) ->
         && cluster_id != Some(expected.as_str())
     {
         let found = cluster_id.unwrap_or("unknown");
+        let is_of_connect =
+            review.operations.iter().any(|operation| operation.service() == Some(Service::Connect));
+        let addresses = if is_of_connect { Service::Connect.url_property() } else { "bootstrap_servers" };
         return Err(refused(format!("connected to cluster {found}, but the context expects {expected}"))
-            .hint("the configured addresses now belong to another cluster; check bootstrap_servers"));
+            .hint(format!("the configured addresses now belong to another cluster; check {addresses}")));
     }
     let Some(most) = safety.max_blast else { return Ok(()) };
     let size = if review.partitions > most {
@@ -402,7 +442,7 @@ fn ask_if_required(
     review: &Review,
     change: &ChangeArgs,
     cluster_id: Option<&str>,
-    registry: Option<&str>,
+    service: Option<&str>,
 ) -> Result<(), CliError> {
     let is_protected = context.config.safety.protects(&review.operations);
     let is_typed = is_protected || context.config.safety.type_name;
@@ -430,6 +470,6 @@ fn ask_if_required(
             Err(CliError::new(Kind::Refused, message)
                 .hint("run it at a terminal, or select a context that does not protect it"))
         }
-        _ => confirm_for(registry, context, &question, change.confirm.yes && !is_protected),
+        _ => confirm_for(service, context, &question, change.confirm.yes && !is_protected),
     }
 }

@@ -8,6 +8,7 @@ use std::io::{self, Cursor};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use kr_client::Options;
+use kr_connect::Connect;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::Adviser;
@@ -38,6 +39,8 @@ pub struct CommandRunner {
     pub client: Options,
     /// Schema registry, with secrets.
     pub registry: ConfiguredRegistry,
+    /// Workers of Kafka Connect.
+    pub connect: Option<Connect>,
     /// Source of the hints for a failed connection.
     pub adviser: Adviser,
     /// Supervisor of a development cluster.
@@ -72,6 +75,10 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
 
     fn registry(&self) -> ConfiguredRegistry {
         self.registry.clone()
+    }
+
+    fn connect(&self) -> Option<Connect> {
+        self.connect.clone()
     }
 
     fn adviser(&self) -> Adviser {

@@ -27,14 +27,14 @@ pub struct Question<'a> {
 
 impl Question<'_> {
     /// Prints the change and its target to standard error.
-    fn show(&self, registry: Option<&str>, context: &mut Context) {
-        let target = match (context.config.context_name(), registry) {
+    fn show(&self, service: Option<&str>, context: &mut Context) {
+        let target = match (context.config.context_name(), service) {
             (Some(name), _) => format!("in context \"{name}\""),
             (None, Some(_)) => "without a context".to_owned(),
             (None, None) => format!("at {}", context.config.bootstrap.value.join(",")),
         };
-        let server = match registry {
-            Some(urls) => format!("schema registry {urls}"),
+        let server = match service {
+            Some(service) => service.to_owned(),
             None => format!("cluster {}", self.cluster_id.unwrap_or("unknown")),
         };
         let mut target = escape(&target).into_owned();
@@ -54,9 +54,9 @@ pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Res
     confirm_for(None, context, question, yes)
 }
 
-/// Like [`confirm`]. With the URLs of a schema registry, it names these instead of the cluster.
+/// Like [`confirm`]. With the name and the URLs of a service, it shows these instead of the cluster.
 pub fn confirm_for(
-    registry: Option<&str>,
+    service: Option<&str>,
     context: &mut Context,
     question: &Question<'_>,
     yes: bool,
@@ -68,7 +68,7 @@ pub fn confirm_for(
     if !context.io.is_interactive() {
         return Err(refused("confirmation required, but there is no terminal").hint(question.without_person));
     }
-    question.show(registry, context);
+    question.show(service, context);
     let asked = Instant::now();
     let agreed = match question.type_to_agree {
         Some(name) => context.io.ask.confirm_name(name),

@@ -1,6 +1,7 @@
 //! Everything that a command needs: streams, configuration, a client that connects on first use, and the output of
 //! reports.
 
+mod connect;
 mod connection_hints;
 mod events;
 mod messages;
@@ -16,9 +17,11 @@ use std::sync::{Arc, OnceLock};
 
 use kr_client::journal::Journal;
 use kr_client::login_history::LoginHistory;
+use kr_client::options::service::Service;
 use kr_client::options::{Deadline, Needs, Tunnel};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
+use kr_connect::Connect;
 use kr_kafka::properties::Properties;
 use kr_ops::error::Kind;
 use kr_ops::report::{Failure, Report};
@@ -92,6 +95,7 @@ pub struct Context {
     current_messages: Option<BTreeSet<String>>,
     client: Option<Client>,
     registry: Option<Registry>,
+    connect: Option<Connect>,
     /// Options of the selected cluster, so that its client and its registry ask for secrets only once.
     resolved_options: Option<Options>,
     /// Outcomes of all logins, because `--watch` resolves the options of other clusters again for each run.
@@ -137,6 +141,7 @@ impl Context {
             current_messages: None,
             client: None,
             registry: None,
+            connect: None,
             resolved_options: None,
             logins: LoginHistory::default(),
             other_clients: Vec::new(),
@@ -245,9 +250,14 @@ impl Context {
 
     /// Returns the client of the schema registry, or `None` if none is configured. It does not connect. Cheap to clone.
     pub fn registry(&mut self) -> Result<Option<Registry>, CliError> {
-        if self.registry.is_some() || !self.config.has_registry() {
-            return Ok(self.registry.clone());
+        if self.registry.is_none() && self.config.has_registry() {
+            self.registry = Registry::new(&self.service_options(Service::Registry)?)?;
         }
+        Ok(self.registry.clone())
+    }
+
+    /// Returns the options for the client of a service, which works without brokers.
+    fn service_options(&mut self, service: Service) -> Result<Options, CliError> {
         let mut options = match &self.known_options {
             Some(known) => known.clone(),
             None => {
@@ -255,16 +265,15 @@ impl Context {
                 self.resolved_options(&self.config.without_need_of_brokers())?
             }
         };
-        self.add_registry(&mut options)?;
+        self.add_service(service, &mut options)?;
         let guard = Arc::new(Guard::strict(self.config.safety.read_only));
-        self.registry = Registry::new(&Options { guard, deadline: self.deadline.clone(), ..options })?;
-        Ok(self.registry.clone())
+        Ok(Options { guard, deadline: self.deadline.clone(), ..options })
     }
 
-    /// Adds the settings of the schema registry to client options, and prints warnings.
-    pub fn add_registry(&mut self, options: &mut Options) -> Result<(), CliError> {
+    /// Adds the settings of a service to client options, and prints warnings.
+    pub fn add_service(&mut self, service: Service, options: &mut Options) -> Result<(), CliError> {
         let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
-        for warning in self.config.add_registry(options, &mut lookup)? {
+        for warning in self.config.add_service(service, options, &mut lookup)? {
             self.note(&format!("warning: {warning}"));
         }
         Ok(())

@@ -210,6 +210,7 @@ fn cluster_options(global: &GlobalArgs) -> String {
         ("-b", list(&global.bootstrap)),
         ("--bootstrap-controller", list(&global.bootstrap_controllers)),
         ("--schema-registry-url", global.schema_registry_url.clone()),
+        ("--connect-url", global.connect_url.clone()),
         ("--command-config", global.command_config.as_ref().map(|path| path.display().to_string())),
     ];
     let properties = global.properties.iter().map(|property| ("-X", repeatable(property)));

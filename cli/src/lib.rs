@@ -14,6 +14,7 @@ pub mod complete;
 pub mod completion_scripts;
 pub mod config;
 pub mod confirm;
+mod connector_change;
 pub mod context;
 pub mod dev_clusters;
 pub mod environment;

@@ -14,8 +14,8 @@ use crate::split_line::{SplitLine, option_in};
 use crate::tree;
 
 /// Placeholders of the arguments that `-o name` prints, apart from topics and groups.
-const NAMES: [&str; 9] =
-    ["PARTITION", "BROKER", "NODE", "ID", "NAME", "NAMES", "SUBJECT", "SNAPSHOT", "TARGET"];
+const NAMES: [&str; 10] =
+    ["PARTITION", "BROKER", "NODE", "ID", "NAME", "NAMES", "SUBJECT", "CONNECTOR", "SNAPSHOT", "TARGET"];
 
 /// Commands that take a list of topics or groups without [`names`].
 const WITH_PLAIN_LIST: [&str; 4] = ["consume", "tail", "topic consume", "dev rebalance"];

@@ -1,4 +1,4 @@
-//! `kr explain`: shows the causes of problems that concern one partition, topic, group or broker, or all causes.
+//! `kr explain`: shows the causes of problems that concern one partition, topic, group, connector or broker, or all causes.
 
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
@@ -25,7 +25,7 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ExplainArgs {
-    /// Partition (orders-0), topic, group or node id [default: the whole cluster]
+    /// Partition (orders-0), topic, group, connector or node id [default: the whole cluster]
     #[arg(value_name = "NAME")]
     name: Option<String>,
 }
@@ -50,10 +50,15 @@ published!(CauseRow, "explain");
 /// Runs `kr explain`.
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let mut wanted =
-        Wanted { expected_denials: context.config.expectations.denied.clone(), ..Wanted::causes() };
+    let expected_denials = context.config.expectations.denied.clone();
+    let mut wanted = Wanted { expected_denials, connect: context.connect()?, ..Wanted::causes() };
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
     let Reading { mut facts, gaps, excused } = Reading::of(&client, &wanted).await?;
+    if let Some(id) = &facts.connect.other_cluster {
+        context.warn(&format!(
+            "warning: the Connect workers belong to Kafka cluster {id}, which is not the selected one"
+        ));
+    }
     if let Some(name) = &args.name {
         watch_group(&client, name, &mut facts).await?;
     }
@@ -161,10 +166,12 @@ fn subjects(facts: &Facts, name: &str) -> Vec<Subject> {
     });
     let group =
         facts.groups.iter().map(|group| &group.id).chain(&facts.unread_groups).find(|id| ***id == *name);
+    let connector = facts.connect.connectors.iter().find(|connector| connector.name == name);
     let all = [
         partition.map(Subject::Partition),
         topic(name).map(|_| Subject::Topic(name.into())),
         group.cloned().map(Subject::Group),
+        connector.map(|connector| Subject::Connector(connector.name.clone())),
         node.map(Subject::Node),
     ];
     all.into_iter().flatten().collect()
@@ -176,5 +183,6 @@ fn details(subject: &Subject) -> String {
         Subject::Topic(name) => format!("kr topic describe {}", operand(name)),
         Subject::Partition(partition) => format!("kr partition explain {}", operand(&partition.to_string())),
         Subject::Group(id) => format!("kr group explain {}", operand(id)),
+        Subject::Connector(name) => format!("kr connect describe {}", operand(name)),
     }
 }

@@ -7,6 +7,7 @@ pub mod client_metrics;
 pub mod cluster;
 pub mod completion;
 pub mod config;
+pub mod connect;
 pub mod consume;
 pub mod context;
 pub mod controller;
@@ -146,6 +147,12 @@ pub enum Command {
     /// `kr consume --decode`.
     #[command(subcommand, alias = "schemas")]
     Schema(schema::SchemaCommand),
+    /// See and repair the connectors of Kafka Connect
+    ///
+    /// The workers come from the context or from --connect-url. If a context has them, `kr doctor`,
+    /// `kr pulse` and `kr tui` also report failed tasks.
+    #[command(subcommand, aliases = ["connector", "connectors"])]
+    Connect(connect::ConnectCommand),
     /// Show the partition that a record key belongs to
     ///
     /// Producers hash the key to choose a partition, and client libraries use different hash functions.
@@ -522,6 +529,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
             Box::pin(decode::metadata::run(&args, context)).await
         }
         Command::Decode(args) => Box::pin(consume::run(consume_decoded(args)?, context)).await,
+        Command::Connect(command) => Box::pin(connect::run(command, context)).await,
         Command::Schema(command) => Box::pin(schema::run(command, context)).await,
         Command::Key(command) => Box::pin(key::run(command, context)).await,
         Command::Context(command) => Box::pin(self::context::run(command, context)).await,

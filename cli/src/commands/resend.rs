@@ -242,7 +242,7 @@ async fn test(
 ) -> Result<bool, Box<Failure>> {
     let (view, fields) = (record.borrow(), filter.fields());
     while let Some(schema) = decoder.missing(&view, fields) {
-        decoder.load(schema).await.map_err(|error| Failure::of_registry("schema registry", &error))?;
+        decoder.load(schema).await.map_err(|error| Failure::of_service("schema registry", &error))?;
     }
     let decoded = decoder.decode(&view, fields);
     match (

@@ -11,6 +11,7 @@ use std::process::{Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use kr_client::options::service::Service;
 use kr_client::private_file::write_private_unsynced;
 
 use super::kinds::Listing;
@@ -84,7 +85,8 @@ fn open_lock(file: &Path) -> Option<File> {
 /// Returns the cache file for a listing. Each login has its own, because users may see different names.
 fn cache_file(listing: Listing, config: &Config, environment: &Environment) -> Option<PathBuf> {
     let mut hasher = DefaultHasher::new();
-    (&config.bootstrap.value, config.registry_url().map(|url| &url.value)).hash(&mut hasher);
+    let urls = Service::ALL.map(|service| config.service_url(service).map(|url| &url.value));
+    (&config.bootstrap.value, urls).hash(&mut hasher);
     for (key, value) in config.properties() {
         (key, &value.value).hash(&mut hasher);
         // The login also changes with a variable or a file that a property refers to.

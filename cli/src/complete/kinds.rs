@@ -6,7 +6,7 @@ use self::Kind::{After, Later, Listed, Pairs, Words};
 use crate::args::is_below;
 
 kr_text::named_enum! {
-    /// Names that a cluster or its schema registry lists.
+    /// Names that a cluster or one of its services lists.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Listing {
         /// Topics.
@@ -33,6 +33,8 @@ kr_text::named_enum! {
         Loggers = "logger",
         /// Subjects of the schema registry.
         Subjects = "subject",
+        /// Connectors of Kafka Connect.
+        Connectors = "connector",
     }
 
     /// Returns the name in the file name of the cache.
@@ -93,6 +95,8 @@ const TOKENS: Kind = Listed(Listing::Tokens);
 const LOGGERS: Kind = Listed(Listing::Loggers);
 const SUBJECTS: Kind = Listed(Listing::Subjects);
 
+const CONNECTORS: Kind = Listed(Listing::Connectors);
+
 const TARGETS: &[Kind] = &[
     Kind::DevNodes,
     Words(&["all", "@controller"]),
@@ -114,6 +118,7 @@ const RESOURCES: &[Kind] = &[
 const CONDITIONS: &[Kind] = &[
     Words(&["isr-full", "quorum", "reassign=done"]),
     After("broker=", &BROKERS),
+    After("connector=", &CONNECTORS),
     After("feature=", &Kind::Features),
     After("group=", &GROUPS),
     After("isr-full=", &TOPICS),
@@ -151,6 +156,7 @@ const ARGUMENTS: &[(&str, &[&str], &[Kind])] = &[
     ("broker logger", &["LOGGER"], &[LOGGERS]),
     ("broker logger", &["LOGGER=LEVEL"], &[Pairs(&LOGGERS)]),
     ("client-metrics", &["NAME"], &[Listed(Listing::Subscriptions)]),
+    ("connect", &["CONNECTOR", "PATTERN"], &[CONNECTORS]),
     ("context add", &["NAME"], &[]),
     ("context import", &["--name"], &[]),
     ("copy", &["--from", "--to"], &[Kind::Contexts]),
@@ -254,8 +260,10 @@ mod tests {
 
     /// Arguments that take free text, a new name or a generated id, although their placeholder can stand for a name.
     const FREE_TEXT: &[&str] = &[
+        "--broker-service",
         "--cluster-id",
         "--controller-ids",
+        "--controller-service",
         "--expect-cluster-id",
         "--max-lag",
         "--header",
@@ -268,6 +276,8 @@ mod tests {
         "--press",
         "--rack",
         "--rule",
+        "--service-user",
+        "--ssh-user",
         "context rename TO",
         "--listen",
         "dev fault remove ID",

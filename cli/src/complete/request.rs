@@ -1,9 +1,11 @@
-//! Requests for the names in a cluster or its schema registry.
+//! Requests for the names in a cluster or its services.
 
 use std::time::Duration;
 
 use kr_client::admin::{AclFilter, ConfigTarget, TransactionFilter};
+use kr_client::options::service::Service;
 use kr_client::{Client, Options};
+use kr_connect::Connect;
 use kr_registry::{Deleted, Registry};
 
 use super::kinds::Listing;
@@ -25,7 +27,8 @@ pub(super) fn request_names(
     let mut lookup = SecretResolver { environment, io: None };
     let (mut options, _) = config.without_need_of_brokers().client_options(&mut lookup).ok()?;
     match listing {
-        Listing::Subjects => _ = config.add_registry(&mut options, &mut lookup).ok()?,
+        Listing::Subjects => _ = config.add_service(Service::Registry, &mut options, &mut lookup).ok()?,
+        Listing::Connectors => _ = config.add_service(Service::Connect, &mut options, &mut lookup).ok()?,
         _ => config.check().ok()?,
     }
     options.timeout = TIME_LIMIT;
@@ -42,6 +45,7 @@ async fn list(listing: Listing, options: &Options) -> Option<Vec<String>> {
     let client = async || Client::connect(options.clone()).await.ok();
     Some(match listing {
         Listing::Subjects => Registry::new(options).ok()??.subjects(Deleted::Hidden).await.ok()?.items,
+        Listing::Connectors => Connect::new(options).ok()??.names().await.ok()?,
         Listing::Topics => {
             client().await?.list_topics().await.ok()?.into_iter().map(|topic| topic.name).collect()
         }

@@ -1,7 +1,8 @@
 //! Converts the properties of a configuration to client options. References, variables and paths are resolved here.
 
 use kr_client::Options;
-use kr_client::options::{OptionsError, Secret, properties, registry};
+use kr_client::options::service::Service;
+use kr_client::options::{OptionsError, Secret, properties};
 use kr_ops::error::Kind;
 
 use super::paths::PathBase;
@@ -24,8 +25,8 @@ impl Config {
         let mut options = Options::default();
         let mut warnings = self.warnings.clone();
         let providers = self.providers();
-        // Errors and secrets of the schema registry concern only the commands that use it.
-        let is_used = |key: &str| !providers::is_setting(key) && !registry::is_property(key);
+        // Errors and secrets of a service concern only the commands that use it.
+        let is_used = |key: &str| !providers::is_setting(key) && Service::of_property(key).is_none();
         for property in self.properties.iter().filter(|property| is_used(&property.key)) {
             let warning = set_property(&mut options, property, &providers, lookup);
             let warning = warning.map_err(|error| error.hint(format!("set by {}", property.value.source)))?;

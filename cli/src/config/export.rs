@@ -4,9 +4,9 @@
 //! certificates.
 
 use kr_client::options::kerberos::{self, KerberosOptions};
-use kr_client::options::registry::{BasicSource, BearerSource, RegistryOptions, RegistryUrl};
 use kr_client::options::secret::redact;
 use kr_client::options::security::{MaterialLocation, OauthOptions};
+use kr_client::options::service::{BasicSource, BearerSource, ServiceOptions, ServiceUrl};
 use kr_client::options::{Options, aws, jaas, strimzi};
 
 /// Client that the exported file is for.
@@ -67,8 +67,8 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
 }
 
 /// Writes the registry's own settings. Java needs the source of credentials even where `kr` derives it.
-fn java_registry(page: &mut Page, registry: &RegistryOptions) {
-    let with_login = |url: &RegistryUrl| match &url.login {
+fn java_registry(page: &mut Page, registry: &ServiceOptions) {
+    let with_login = |url: &ServiceUrl| match &url.login {
         Some(login) => url.to_string().replacen("://", &format!("://{}@", login.expose()), 1),
         None => url.to_string(),
     };
@@ -102,7 +102,7 @@ fn java_registry(page: &mut Page, registry: &RegistryOptions) {
     ] {
         value.iter().for_each(|value| page.secret(key, value.expose()));
     }
-    if registry.urls.iter().any(RegistryUrl::is_tls) {
+    if registry.urls.iter().any(ServiceUrl::is_tls) {
         page.comment("TLS settings for the schema registry are not exported; Java reads them from schema.registry.ssl.*");
     }
 }

@@ -37,8 +37,8 @@ pub mod paths;
 pub mod project;
 pub mod property_file;
 pub mod providers;
-mod registry;
 pub mod secrets;
+mod services;
 pub mod store;
 mod tunnel;
 
@@ -581,7 +581,7 @@ impl Layers<'_> {
             properties.push(Property { key, value: SourcedValue { value, source: ValueSource::Flag("-X") } });
         }
         properties.extend(tunnel::properties_of_options(self.global)?);
-        properties.extend(registry::property_of_option(self.global)?);
+        properties.extend(services::properties_of_options(self.global)?);
         Ok(properties)
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use kr_client::Options;
+use kr_client::options::service::Service;
 use kr_client::safety::Guard;
 use kr_registry::Registry;
 
@@ -18,7 +19,11 @@ impl Context {
         }
         let mut options = self.client_options().ok()?;
         self.config
-            .add_registry(&mut options, &mut SecretResolver { environment: &self.environment, io: None })
+            .add_service(
+                Service::Registry,
+                &mut options,
+                &mut SecretResolver { environment: &self.environment, io: None },
+            )
             .ok()?;
         Registry::new(&Options { guard: Arc::new(Guard::strict(true)), ..options }).ok()?
     }

@@ -29,7 +29,10 @@ impl Context {
         self.config = Config::load(&global, &self.environment)?;
         self.global = global;
         self.other_clients.extend(self.client.take().map(|client| (previous.to_owned(), client)));
-        (self.registry, self.resolved_options, self.known_options) = (None, None, None);
+        self.registry = None;
+        self.connect = None;
+        self.resolved_options = None;
+        self.known_options = None;
         Ok(())
     }
 }

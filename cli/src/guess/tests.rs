@@ -64,7 +64,7 @@ version => --version
 topic create t --partitons 3 => topic create t --partitions 3
 -vv describe group $(x) => -vv group describe '$(x)'
 list topics -X sasl.password=a => topic list -X sasl.password=SECRET
-connect list => list the commands with `kr --help`
+ksql list => list the commands with `kr --help`
 group leek => list the commands with `kr group --help`
 broker trim 1 => list the commands with `kr broker --help`
 -c dev frobnicate => list the commands with `kr --help`

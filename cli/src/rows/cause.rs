@@ -14,7 +14,7 @@ const ALIKE_MAX: usize = 3;
 #[schemars(rename = "Cause")]
 pub struct CauseRow {
     /// Stable identifier of the kind of cause. The examples list all; later releases can add more.
-    #[schemars(extend("examples" = CauseKind::ALL.map(CauseKind::name)))]
+    #[schemars(extend("examples" = CauseKind::ALL.map(CauseKind::name).to_vec()))]
     pub cause: &'static str,
     /// `error`, `warning`, or `info` if a healthy cluster can show the same.
     pub severity: &'static str,

@@ -4,6 +4,7 @@ mod acls;
 mod can_stop;
 mod changes;
 mod config;
+mod connect;
 mod consume_produce;
 mod contexts;
 mod contract;

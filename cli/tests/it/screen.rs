@@ -52,6 +52,7 @@ impl Screen {
         client.set_bootstrap(&[cluster.bootstrap()]).expect("the addresses are valid");
         let supervisor = Some(Remote::new(cluster.cluster_dir().control_socket()));
         let runner = Arc::new(CommandRunner {
+            connect: None,
             adviser: kr_monitor::poller::Adviser::default(),
             program: kr::PROGRAM,
             global,

@@ -3,7 +3,7 @@
 //! [`operations_of`] returns the operations of a request, and [`Guard`] decides if they are allowed. The connection
 //! performs this check for every call, so that no command and no view can bypass it. This module does not ask the user:
 //! the caller does, and then records the confirmation with [`Guard::consent`].
-//! The client of the schema registry checks its requests with the same guard.
+//! The clients of the schema registry and of Kafka Connect check their requests with the same guard.
 //!
 //! By default, no change is allowed. Requests that only read or validate (`validate_only`) are always allowed.
 
@@ -14,6 +14,8 @@ use std::sync::{Mutex, PoisonError};
 use bytes::Bytes;
 use kr_wire::api::ApiKey;
 use kr_wire::message::{self, RequestKind};
+
+use crate::options::service::Service;
 
 /// Operation on a cluster, written as `noun.verb`, such as `topic.delete`. The safety rules of contexts use these
 /// names.
@@ -97,6 +99,16 @@ operations! {
     SCHEMA_DELETE = "schema.delete";
     /// Change a compatibility level.
     SCHEMA_COMPATIBILITY = "schema.compatibility";
+    /// Create a connector, or change its config.
+    CONNECT_APPLY = "connect.apply";
+    /// Restart a connector or its tasks.
+    CONNECT_RESTART = "connect.restart";
+    /// Pause, resume or stop a connector.
+    CONNECT_STATE = "connect.state";
+    /// Delete a connector.
+    CONNECT_DELETE = "connect.delete";
+    /// Reset or set the offsets of a connector.
+    CONNECT_OFFSETS = "connect.offsets";
 }
 
 impl Operation {
@@ -108,9 +120,13 @@ impl Operation {
         self.0
     }
 
-    /// Returns true if the operation changes the schema registry, and not the brokers.
-    pub fn is_of_registry(self) -> bool {
-        self.is_named_by("schema")
+    /// Returns the service that the operation changes, or `None` for the brokers.
+    pub fn service(self) -> Option<Service> {
+        if self.is_named_by("schema") {
+            Some(Service::Registry)
+        } else {
+            self.is_named_by("connect").then_some(Service::Connect)
+        }
     }
 
     /// Returns true if a rule matches the operation: `topic.delete`, all operations of a noun (`topic.*`, `topic`), or

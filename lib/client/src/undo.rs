@@ -70,6 +70,13 @@ pub enum UndoData {
         /// Changes in the order in which they were made.
         changes: Vec<RegistryChange>,
     },
+    /// Restore connectors of Kafka Connect.
+    Connectors {
+        /// URLs of the workers, without logins.
+        urls: Vec<String>,
+        /// Changes by the name of the connector.
+        changes: BTreeMap<String, ConnectorChange>,
+    },
     /// Part of a change that Kafka cannot revert. An undo reports it.
     Irreversible {
         /// Topics that get more partitions, with their previous number.
@@ -115,6 +122,70 @@ pub enum RegistryChange {
         /// Level after the change.
         after: Option<String>,
     },
+}
+
+/// Change of a connector. Its secrets are masked.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "change", rename_all = "kebab-case")]
+pub enum ConnectorChange {
+    /// The connector was created.
+    Created {
+        /// Its config.
+        config: BTreeMap<String, String>,
+    },
+    /// Its config was replaced.
+    Configured {
+        /// Config before the change.
+        before: BTreeMap<String, String>,
+        /// Config after the change.
+        after: BTreeMap<String, String>,
+    },
+    /// The connector was deleted.
+    Deleted {
+        /// Its config.
+        config: BTreeMap<String, String>,
+        /// State that it was meant to have.
+        state: TargetState,
+    },
+    /// It was paused, resumed or stopped.
+    State {
+        /// State before the change.
+        before: TargetState,
+        /// State after the change.
+        after: TargetState,
+    },
+    /// Its offsets were removed.
+    OffsetsReset {
+        /// Offsets as the worker has listed them.
+        before: Vec<serde_json::Value>,
+    },
+}
+
+kr_text::named_enum! {
+    /// State that a connector is meant to have.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum TargetState {
+        /// Its tasks work.
+        Running = "running",
+        /// Its tasks exist, but copy nothing.
+        Paused = "paused",
+        /// It has no tasks.
+        Stopped = "stopped",
+    }
+    /// Returns the name in output.
+    pub fn name;
+}
+
+impl TargetState {
+    /// Returns the command that leads to the state, which is also the end of the path of its request.
+    pub fn verb(self) -> &'static str {
+        match self {
+            Self::Running => "resume",
+            Self::Paused => "pause",
+            Self::Stopped => "stop",
+        }
+    }
 }
 
 /// Configs of one resource.
@@ -246,6 +317,7 @@ impl UndoData {
             Self::Quotas { .. } => "restore the quotas",
             Self::DeleteCredentials { .. } => "delete the credentials",
             Self::Registry { .. } => "revert this change of the schema registry",
+            Self::Connectors { .. } => "revert this change of Kafka Connect",
             Self::Irreversible { .. } | Self::Parts { .. } => "revert these changes",
         }
     }
@@ -271,6 +343,7 @@ impl UndoData {
             Self::Quotas { quotas } => quotas.is_empty(),
             Self::DeleteCredentials { credentials } => credentials.is_empty(),
             Self::Registry { changes, .. } => changes.is_empty(),
+            Self::Connectors { changes, .. } => changes.is_empty(),
             Self::Irreversible { .. } => true,
             Self::Parts { parts } => parts.iter().all(Self::is_empty),
         }

@@ -2,6 +2,7 @@
 //! runs on a schedule.
 
 mod certificates;
+mod connectors;
 mod groups;
 mod history;
 mod nodes;
@@ -11,6 +12,7 @@ mod transactions;
 mod watch;
 
 pub use certificates::CertificateReader;
+pub use connectors::connectors;
 pub use groups::{GroupPositions, RecordLookup, add_group_facts, group_positions, read_next_records};
 pub use history::history;
 pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};

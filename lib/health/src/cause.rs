@@ -64,6 +64,8 @@ pub struct Scope {
     pub partitions: BTreeMap<Arc<str>, BTreeSet<PartitionId>>,
     /// Groups.
     pub groups: BTreeSet<Arc<str>>,
+    /// Connectors.
+    pub connectors: BTreeSet<String>,
     /// Ids of the checks whose findings about these objects follow from the cause.
     pub checks: BTreeSet<CheckId>,
 }
@@ -91,6 +93,8 @@ pub enum Subject {
     Partition(TopicPartition),
     /// Group.
     Group(Arc<str>),
+    /// Connector.
+    Connector(String),
 }
 
 /// Reason for one or many symptoms.
@@ -187,6 +191,7 @@ impl Cause {
             Subject::Topic(name) => self.scope.partitions.contains_key(name),
             Subject::Partition(partition) => self.scope.has(partition),
             Subject::Group(id) => self.kind == CauseKind::NoOffsetsTopic || self.scope.groups.contains(id),
+            Subject::Connector(name) => self.scope.connectors.contains(name),
         }
     }
 
@@ -206,6 +211,7 @@ impl Cause {
             Target::Topic(name) => scope.partitions.contains_key(name.as_str()),
             Target::Partition(partition) => scope.partitions.contains_key(&partition.topic),
             Target::Group(id) => scope.groups.contains(id),
+            Target::Connector(name) => scope.connectors.contains(name),
             Target::Broker(id) | Target::LogDir(id, _) | Target::Voter(id) | Target::Observer(id) => {
                 scope.nodes.contains(id)
             }

@@ -65,6 +65,10 @@ kr_text::named_enum! {
         LostRecords = "G06",
         BlockedGroup = "G07",
         AbandonedTopic = "G08",
+
+        FailedConnector = "C01",
+        UnassignedConnector = "C02",
+        ForeignWorkers = "C03",
     }
     /// Returns the number in output: the letter of a category and two digits.
     pub fn name;

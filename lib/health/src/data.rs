@@ -32,6 +32,8 @@ kr_text::named_enum! {
         GroupProgress = "lag",
         /// Open transactions.
         Transactions = "transactions",
+        /// Connectors of Kafka Connect.
+        Connectors = "connectors",
     }
     /// Returns the name in output and in contexts.
     pub fn name;

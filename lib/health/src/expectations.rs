@@ -52,7 +52,7 @@ impl Expectations {
     /// Returns true if an object is ignored.
     pub fn ignores(&self, subject: &Subject) -> bool {
         match subject {
-            Subject::Node(_) => false,
+            Subject::Node(_) | Subject::Connector(_) => false,
             Subject::Topic(name) => self.ignores_topic(name),
             Subject::Partition(partition) => self.ignores_topic(&partition.topic),
             Subject::Group(id) => self.ignores_group(id),

@@ -22,6 +22,15 @@ use crate::transaction::BlockingTransaction;
 const LEADER_RATE: &str = RATES[0];
 const FOLLOWER_RATE: &str = RATES[1];
 
+/// Facts about Kafka Connect. Empty without workers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ConnectFacts {
+    /// Connectors by name.
+    pub connectors: Vec<kr_connect::Summary>,
+    /// Id of the workers' Kafka cluster, if it is not the one of these facts.
+    pub other_cluster: Option<String>,
+}
+
 /// Facts about a cluster. Collectors leave out what is too old to rely on.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
@@ -59,6 +68,8 @@ pub struct Facts {
     pub unread_groups: Vec<Arc<str>>,
     /// Transactions that hang or may hang.
     pub transactions: Vec<BlockingTransaction>,
+    /// Connectors of the workers that the context names.
+    pub connect: Arc<ConnectFacts>,
     /// Recent events, from the metadata log or from polls.
     pub history: History,
     /// Local time of the quorum's response, in milliseconds since 1970.
@@ -151,6 +162,7 @@ impl Facts {
                 .filter(|found| has(&found.topic_partition))
                 .cloned()
                 .collect(),
+            connect: Arc::default(),
             history,
             topics,
             ..*self

@@ -69,6 +69,10 @@ kr_text::named_enum! {
         FlappingBroker = "flapping-broker",
         /// The certificate of a broker is about to expire, or has expired.
         ExpiringCertificate = "expiring-certificate",
+        /// A connector or one of its tasks has failed.
+        FailedConnector = "failed-connector",
+        /// A connector copies nothing, because it lacks a worker, or is paused or stopped.
+        IdleConnector = "idle-connector",
     }
     /// Returns the name in output.
     pub fn name;
@@ -87,6 +91,8 @@ pub enum Family {
     Past,
     /// The cause lies in a group.
     Group,
+    /// The cause lies in a connector of Kafka Connect.
+    Connector,
     /// Any other fault of the cluster.
     Other,
 }
@@ -102,6 +108,7 @@ impl CauseKind {
             UncleanElection | UnsteadyController => Family::Past,
             RebalanceLoop | StuckRebalance | LostRecords | ExpiringRecords | BlockedGroup | StuckGroup
             | StoppedGroup | SlowGroup => Family::Group,
+            FailedConnector | IdleConnector => Family::Connector,
             DiskFailed | DiskFull | ControllerDiskLost | ControllerDown | NoOffsetsTopic | NoLeader
             | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate => Family::Other,
         }

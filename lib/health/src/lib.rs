@@ -34,7 +34,7 @@ pub use check_id::CheckId;
 pub use data::{Data, Excused};
 pub use diagnose::{causes_of, diagnose};
 pub use expectations::Expectations;
-pub use facts::Facts;
+pub use facts::{ConnectFacts, Facts};
 pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
     GroupProblem, GroupSummary, GroupTimes, GroupVerdict, Habits, LagSample, MARKERS_MAX, NextRecord,

@@ -34,6 +34,8 @@ pub enum Target {
     Feature(String),
     /// Config of brokers.
     Config(&'static str),
+    /// Connector of Kafka Connect.
+    Connector(String),
 }
 
 impl fmt::Display for Target {
@@ -51,6 +53,7 @@ impl fmt::Display for Target {
             Self::Group(id) => write!(f, "group {id}"),
             Self::Feature(name) => write!(f, "feature {name}"),
             Self::Config(key) => f.write_str(key),
+            Self::Connector(name) => write!(f, "connector {name}"),
         }
     }
 }

@@ -130,6 +130,8 @@ pub enum Change {
     DeleteSchemas(Vec<DeletedSchemas>),
     /// Changes compatibility levels.
     SetCompatibility(Vec<CompatibilityLevel>),
+    /// Changes connectors of Kafka Connect.
+    Connectors(crate::connectors::ConnectorSteps),
 }
 
 /// New number of partitions of a topic.
@@ -407,8 +409,14 @@ impl Change {
         vec![moves.into(), Self::ElectLeaders(Election::Preferred, elected.collect())]
     }
 
-    /// Returns true if the step changes the schema registry, and not the brokers.
-    pub fn is_of_registry(&self) -> bool {
-        matches!(self, Self::RegisterSchemas(_) | Self::DeleteSchemas(_) | Self::SetCompatibility(_))
+    /// Returns true if the step changes the schema registry or Kafka Connect, and not the brokers.
+    pub fn is_of_service(&self) -> bool {
+        matches!(
+            self,
+            Self::RegisterSchemas(_)
+                | Self::DeleteSchemas(_)
+                | Self::SetCompatibility(_)
+                | Self::Connectors(_)
+        )
     }
 }

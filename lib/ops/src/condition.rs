@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use kr_client::admin::{Listing, Positions, TotalLag};
 use kr_client::{Client, ErrorCode, Route};
+use kr_connect::{Connect, State, Summary};
 use kr_wire::ids::NodeId;
 
 use crate::cluster::unconfirmed;
@@ -30,6 +31,45 @@ pub enum Condition {
     Broker { id: i32, in_service: bool },
     /// A feature has at least this level.
     Feature { name: String, level: i16 },
+}
+
+/// Condition that the workers of Kafka Connect answer: a connector has a state, or does not exist.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConnectorCondition {
+    name: String,
+    state: Option<State>,
+}
+
+impl ConnectorCondition {
+    const ABSENT: &str = "absent";
+
+    /// Parses `NAME` or `NAME:STATE`. A name may contain colons.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let (before, last) = text.rsplit_once(':').unwrap_or((text, ""));
+        let (name, state) = match State::ALL.into_iter().find(|state| state.name().eq_ignore_ascii_case(last))
+        {
+            Some(state) => (before, Some(state)),
+            None if last == Self::ABSENT => (before, None),
+            None => (text, Some(State::Running)),
+        };
+        if name.is_empty() {
+            return Err("the connector has no name: use connector=NAME or connector=NAME:STATE".to_owned());
+        }
+        Ok(Self { name: name.to_owned(), state })
+    }
+
+    /// Returns true if the condition holds, and a description of the current state.
+    pub async fn check(&self, connect: &Connect) -> Result<(bool, String), OpsError> {
+        let summary = connect.find(&self.name).await?.map(|connector| connector.summary());
+        let seen = summary.as_ref().map_or_else(|| "it does not exist".to_owned(), Summary::describe);
+        Ok((summary.map(|summary| summary.state) == self.state, seen))
+    }
+}
+
+impl fmt::Display for ConnectorCondition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "connector={}:{}", self.name, self.state.map_or(Self::ABSENT, State::name))
+    }
 }
 
 impl fmt::Display for Condition {

@@ -18,6 +18,7 @@ pub mod cluster;
 pub mod cluster_state;
 pub mod condition;
 pub mod config;
+pub mod connectors;
 pub mod credentials;
 pub mod denied;
 pub mod diff;

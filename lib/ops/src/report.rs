@@ -78,8 +78,8 @@ impl Failure {
         [ErrorClass::TimedOut.name(), ErrorCode::REQUEST_TIMED_OUT.name()].contains(&self.name.as_str())
     }
 
-    /// Creates the failure of one target from an error of the schema registry.
-    pub fn of_registry(target: impl Into<String>, error: &kr_registry::Error) -> Self {
+    /// Creates the failure of one target from an error of the schema registry or of Kafka Connect.
+    pub fn of_service(target: impl Into<String>, error: &kr_registry::Error) -> Self {
         let failure = Self::new(error.class().name(), target, error.to_string());
         Self { hint: error.hint(), kind: error.class().into(), ..failure }
     }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+pub use kr_http::ErrorBody;
 use kr_schema::{Format, Reference};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -14,7 +15,7 @@ pub const MEDIA_TYPE: &str = "application/vnd.schemaregistry.v1+json";
 /// Error codes. Their first three digits are the HTTP status.
 pub mod code {
     /// The server does not know the path.
-    pub const UNKNOWN_PATH: i32 = 404;
+    pub const UNKNOWN_PATH: i32 = kr_http::UNKNOWN_PATH;
     /// There is no such subject.
     pub const SUBJECT_NOT_FOUND: i32 = 40401;
     /// The subject has no such version.
@@ -166,16 +167,6 @@ impl fmt::Display for Version {
             Self::Number(number) => number.fmt(f),
         }
     }
-}
-
-/// Body of an error.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ErrorBody {
-    /// One of [`code`], or an HTTP status.
-    pub error_code: i32,
-    /// Description.
-    #[serde(default)]
-    pub message: String,
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Differences of Apicurio's registry, which serves Confluent's API below a path such as `/apis/ccompat/v7`.
 
-use crate::error::Error;
+use kr_http::{Call, Error, segment};
+
 use crate::registry::Registry;
-use crate::transport::{Call, segment};
 
 /// Segment of the path that only Apicurio has.
 const COMPATIBLE_API: &str = "/ccompat";

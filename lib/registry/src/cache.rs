@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use kr_http::Error;
 use kr_schema::{Schema, SchemaId};
 
 use crate::api::SchemaSource;
-use crate::error::Error;
 
 /// Number of entries of each kind at which the cache starts again.
 const MAX_ENTRIES: usize = 10_000;
@@ -83,7 +83,7 @@ mod tests {
     use kr_schema::Format;
 
     use super::*;
-    use crate::error::ErrorKind;
+    use kr_http::ErrorKind;
 
     #[test]
     fn outage_affects_all_unknown_ids_until_it_expires() {

@@ -3,10 +3,10 @@
 //! The comparison runs here, because it names fields and readers in the same way for every kind of server. The server is
 //! asked as well and has the last word, because its settings can change the rules.
 
+use kr_http::Error;
 use kr_schema::{Conflict, Level, Schema};
 
 use crate::api::{SchemaSource, Version};
-use crate::error::Error;
 use crate::registry::Registry;
 use crate::subjects::{Deleted, Verdict};
 

@@ -1,14 +1,12 @@
 //! Registers a schema with a chosen id. That needs the mode IMPORT, in which a subject accepts no other new schemas.
 
-use hyper::Method;
+use kr_http::{Call, Error, Method, segment};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use crate::api::{SchemaSource, VersionName};
-use crate::error::Error;
 use crate::registry::Registry;
 use crate::subjects::found;
-use crate::transport::{Call, segment};
 
 /// Mode in which requests choose the ids.
 pub const IMPORT_MODE: &str = "IMPORT";

@@ -3,16 +3,14 @@
 //! Most servers report an error for a subject without a level of its own. Apicurio answers with a level instead, usually
 //! `NONE`, although its global level applies.
 
-use hyper::Method;
+use kr_http::{Call, Error, ErrorKind, Method, segment};
 use kr_schema::Level;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::json;
 
-use crate::error::{Error, ErrorKind};
 use crate::registry::Registry;
 use crate::subjects::found;
-use crate::transport::{Call, segment};
 
 /// Query for the level that applies to a subject, which may be that of its context or of the registry.
 const INHERITED: &str = "?defaultToGlobal=true";

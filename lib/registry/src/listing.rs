@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use kr_http::{Call, Error};
 use serde::de::DeserializeOwned;
 
-use crate::error::Error;
 use crate::registry::Registry;
-use crate::transport::Call;
 
 /// Number of subjects after which Apicurio cuts a list. Its older releases have no further pages.
 const USUAL_LIMIT: usize = 1000;

@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_http::{Error, ErrorKind};
 use kr_schema::{Import, Reference, Schema};
 
 use crate::api::{SchemaSource, SubjectVersion};
 use crate::context::in_context_of;
-use crate::error::{Error, ErrorKind};
 use crate::files::LocalSchema;
 use crate::registry::Registry;
 

@@ -5,12 +5,13 @@ use std::time::Instant;
 
 use kr_client::Options;
 use kr_client::safety::Guard;
+use kr_http::{Call, Error, ErrorKind, ServerProbe, TimeLimit, Transport, segment};
 use kr_schema::{Import, ImportWalk, Reference, Schema, SchemaId};
+use serde::de::IgnoredAny;
 
 use crate::api::SchemaSource;
 use crate::cache::Cache;
-use crate::error::{Error, ErrorKind};
-use crate::transport::{Call, TimeLimit, Transport, segment};
+use crate::rest::API;
 
 /// Client of one registry. Clones share the cache.
 #[derive(Clone, Debug)]
@@ -31,7 +32,7 @@ impl Registry {
             return Ok(None);
         }
         let shared = Shared {
-            transport: Transport::new(options)?,
+            transport: Transport::new(&API, options)?,
             cache: Mutex::default(),
             loading: Default::default(),
         };
@@ -40,12 +41,18 @@ impl Registry {
 
     /// Returns the URLs without their logins.
     pub fn urls(&self) -> Vec<String> {
-        self.transport().options.registry.urls.iter().map(ToString::to_string).collect()
+        self.transport().urls()
     }
 
     /// Returns the safety rules that all changes must pass.
     pub fn guard(&self) -> &Guard {
-        &self.transport().options.guard
+        self.transport().guard()
+    }
+
+    /// Asks each server for its subjects, without retries.
+    pub async fn probe(&self) -> Vec<ServerProbe> {
+        let describe = |_: Vec<IgnoredAny>| "lists its subjects".to_owned();
+        self.transport().probe("/subjects?limit=1", "list subjects", describe).await
     }
 
     pub(crate) fn transport(&self) -> &Transport {
@@ -73,7 +80,7 @@ impl Registry {
         let loaded = async {
             let source = match self.source_within(id, subject, limit).await {
                 // The topic may use other subjects, which are the only ones that the user may read.
-                Err(error) if error.kind == ErrorKind::Forbidden && subject.is_some() => {
+                Err(error) if error.kind() == ErrorKind::Forbidden && subject.is_some() => {
                     self.source_within(id, None, limit).await?
                 }
                 source => source?,
@@ -107,7 +114,7 @@ impl Registry {
         let query = subject.map(|subject| format!("?subject={}", segment(subject))).unwrap_or_default();
         let (call, action) = (Call::get(format!("/schemas/{kind}/{id}{query}")), format!("get schema {id}"));
         self.transport().call(call, &action, limit).await.map_err(|error| match error.is_not_found() {
-            true => Error::new(error.kind, format!("the schema registry has no schema {id}")),
+            true => Error::new(error.kind(), format!("the schema registry has no schema {id}")),
             false => error,
         })
     }
@@ -126,7 +133,7 @@ impl Registry {
     ) -> Result<(Arc<Schema>, usize), Error> {
         let imports = self.imports_within(&source.qualified_references(), limit).await?;
         let schema = Schema::parse(source.format, &source.text, &imports)
-            .map_err(|error| Error::new(ErrorKind::InvalidSchema, format!("cannot use {name}: {error}")))?;
+            .map_err(|error| Error::new(ErrorKind::InvalidContent, format!("cannot use {name}: {error}")))?;
         Ok((
             Arc::new(schema),
             imports.iter().map(|import| import.text.len()).sum::<usize>() + source.text.len(),
@@ -143,7 +150,7 @@ impl Registry {
         while let Some(Reference { name, subject, version }) = walk.next_reference() {
             let source = self.referenced((subject.clone(), version), limit).await?;
             walk.add(name, &source.text, &source.references_from(&subject))
-                .map_err(|error| Error::new(ErrorKind::InvalidSchema, error.to_string()))?;
+                .map_err(|error| Error::new(ErrorKind::InvalidContent, error.to_string()))?;
         }
         Ok(walk.into_imports())
     }

@@ -2,16 +2,14 @@
 
 use std::time::Duration;
 
-use hyper::Method;
+use kr_http::{Call, Error, ErrorKind, Method, segment};
 use kr_schema::Schema;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use crate::api::{SchemaSource, SubjectVersion, Version, VersionName, code};
-use crate::error::{Error, ErrorKind};
 use crate::listing::Listing;
 use crate::registry::Registry;
-use crate::transport::{Call, segment};
 
 /// Length from which a list of versions or ids may have further pages. Servers have much higher limits.
 const PAGED_FROM: usize = 100;
@@ -103,12 +101,12 @@ impl Registry {
     ) -> Result<SubjectVersion, Error> {
         let call = Call::get(format!("/subjects/{}/versions/{version}{}", segment(subject), deleted.query()));
         self.call(call, &format!("get {subject}@{version}")).await.map_err(|error| {
-            match (error.kind, version) {
+            match (error.kind(), version) {
                 (ErrorKind::Rejected(code::VERSION_NOT_FOUND), Version::Number(_)) => {
-                    Error::new(error.kind, format!("subject \"{subject}\" has no version {version}"))
+                    Error::new(error.kind(), format!("subject \"{subject}\" has no version {version}"))
                 }
                 _ if error.is_not_found() => {
-                    Error::new(error.kind, format!("there is no subject \"{subject}\""))
+                    Error::new(error.kind(), format!("there is no subject \"{subject}\""))
                 }
                 _ => error,
             }
@@ -158,7 +156,7 @@ impl Registry {
                 Ok(other) if other.format() == schema.format() && other.normalized_text() == wanted => {
                     return Ok(Some(version));
                 }
-                Err(error) if error.kind != ErrorKind::InvalidSchema => return Err(error),
+                Err(error) if error.kind() != ErrorKind::InvalidContent => return Err(error),
                 _ => {}
             }
         }

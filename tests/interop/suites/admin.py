@@ -10,7 +10,7 @@ from waiting import POLL, Background, run, until
 
 _PAGES = {path.stem for path in (pathlib.Path(__file__).parents[3] / "man").glob("kr-*.1")}
 # Commands that do not contact a cluster, or that are tested elsewhere.
-_NOT_COVERED = ("kr-context", "kr-dev", "kr-completion", "kr-man", "kr-tui", "kr-migrate", "kr-group-regex", "kr-schema")
+_NOT_COVERED = ("kr-context", "kr-dev", "kr-completion", "kr-man", "kr-tui", "kr-migrate", "kr-group-regex", "kr-schema", "kr-connect")
 
 
 class AdminSuite:

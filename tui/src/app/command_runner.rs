@@ -47,6 +47,9 @@ pub trait CommandRunner: Send + Sync + 'static {
 
     /// Returns the source of the hints that commands print if they cannot connect.
     fn adviser(&self) -> Adviser;
+
+    /// Returns the workers of Kafka Connect, if the context names some.
+    fn connect(&self) -> Option<poller::Connect>;
 }
 
 /// Runs the poller and executes the tasks. Ends when the poller ends or a queue of requests is closed.
@@ -58,7 +61,11 @@ pub async fn run(
     outbox: Outbox,
 ) {
     let (pass_on, passed) = mpsc::unbounded_channel();
-    let options = PollOptions { adviser: runner.adviser(), ..PollOptions::new(client.clone()) };
+    let options = PollOptions {
+        adviser: runner.adviser(),
+        connect: runner.connect(),
+        ..PollOptions::new(client.clone())
+    };
     let polling = poller::run(options, passed, outbox.cluster.clone());
     tokio::pin!(polling);
     let mut acts = ChangeExecutor {

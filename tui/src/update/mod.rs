@@ -122,7 +122,7 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
         }
         ClusterUpdate::Unrecorded(at, seen) => {
             model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
-            live_state(model).unrecorded.observe(at, seen);
+            live_state(model).observe_unrecorded(at, seen);
         }
     }
     Vec::new()

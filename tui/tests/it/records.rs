@@ -235,7 +235,7 @@ async fn leaving_the_page_cancels_the_search_and_frees_its_records() {
 fn open_avro(url: &str) -> Browser {
     let mut browser = Browser::open(0);
     let mut options = Options::unguarded();
-    options.registry.urls = vec![kr_client::options::registry::RegistryUrl::parse(url).unwrap()];
+    options.registry.urls = vec![kr_client::options::service::ServiceUrl::parse(url).unwrap()];
     browser.registry = Registry::new(&options).unwrap();
     let mut builder = BatchBuilder::new(Offset(0));
     for value in [&b"\0\0\0\0\x01\xff"[..], b"\0\0\0\0\x01\x52", b"\0\0\0\0\x01\x54"] {

@@ -1,5 +1,5 @@
-//! `kr context doctor`: tests each step of a connection to all configured and advertised brokers, and the schema registry. Reports the
-//! failed step with its reason. Changes nothing.
+//! `kr context doctor`: tests each step of a connection to all configured and advertised brokers, the schema registry and the
+//! workers of Kafka Connect. Reports the failed step with its reason. Changes nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,6 +9,8 @@ use kr_client::Options;
 use kr_client::connection::probe::{ProbeResult, Step, probe};
 use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
+use kr_client::options::service::Service;
+use kr_connect::ServerProbe;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
@@ -40,7 +42,7 @@ struct Broker {
     address: String,
     /// Id of the node; null for a bootstrap address that no broker advertises.
     node: Option<i32>,
-    /// `bootstrap`, `advertised`, or `registry` for a server of the schema registry.
+    /// `bootstrap`, `advertised`, `registry` for a server of the schema registry, or `connect` for a worker.
     named_by: String,
     steps: Vec<StepRow>,
     /// Certificate chain that the broker presented, its own certificate first; empty without TLS.
@@ -182,6 +184,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let advice = advice(&rows, &advertised, &reached, &options, context);
     rows.extend(registry_rows(context).await);
+    rows.extend(worker_rows(context).await);
     let is_sick = rows.iter().any(|row| !row.findings.is_empty());
     let hints: Vec<String> = rows
         .iter()
@@ -220,30 +223,62 @@ async fn add_misrouted(rows: &mut [Broker], options: &Options) {
 
 /// Tests the servers of the schema registry, if there is one.
 async fn registry_rows(context: &mut Context) -> Vec<Broker> {
+    match context.registry() {
+        Ok(Some(registry)) => service_rows(Service::Registry, Ok(registry.probe().await)),
+        Ok(None) => Vec::new(),
+        Err(error) => service_rows(Service::Registry, Err(error)),
+    }
+}
+
+/// Tests the workers of Kafka Connect, if there are some, and compares their cluster with the selected one.
+async fn worker_rows(context: &mut Context) -> Vec<Broker> {
+    let connect = match context.connect() {
+        Ok(Some(connect)) => connect,
+        Ok(None) => return Vec::new(),
+        Err(error) => return service_rows(Service::Connect, Err(error)),
+    };
+
+    let mut rows = service_rows(Service::Connect, Ok(connect.probe().await));
+    if let Some(answering) = rows.iter_mut().find(|row| row.findings.is_empty())
+        && let Some(id) = context.other_cluster_of(&connect).await
+    {
+        answering
+            .findings
+            .push(format!("the workers belong to Kafka cluster {id}, which is not that of the brokers"));
+    }
+    rows
+}
+
+/// Returns a row for each server of a service, or one for the error in its settings.
+fn service_rows(service: Service, probes: Result<Vec<ServerProbe>, CliError>) -> Vec<Broker> {
+    let (named_by, step) = match service {
+        Service::Registry => ("registry", "subjects"),
+        Service::Connect => ("connect", "worker"),
+    };
     let row = |address: String, took: Duration, outcome: Result<String, CliError>| {
         let (ok, detail, hint) = match outcome {
             Ok(detail) => (true, detail, None),
             Err(error) => (false, with_causes(&error), error.hints.first().cloned()),
         };
-        let findings = Vec::from_iter((!ok).then(|| format!("schema registry: {detail}")));
+        let findings = Vec::from_iter((!ok).then(|| format!("{}: {detail}", service.name())));
         let took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
-        let steps = vec![StepRow { step: "subjects".to_owned(), ok, took_ms, detail, hint }];
+        let steps = vec![StepRow { step: step.to_owned(), ok, took_ms, detail, hint }];
         Broker {
             address,
             node: None,
-            named_by: "registry".to_owned(),
+            named_by: named_by.to_owned(),
             steps,
             certificates: Vec::new(),
             findings,
         }
     };
-    match context.registry() {
-        Ok(Some(registry)) => {
-            let probes = registry.probe().await.into_iter();
-            probes.map(|probe| row(probe.url, probe.took, probe.outcome.map_err(CliError::from))).collect()
-        }
-        Ok(None) => Vec::new(),
-        Err(error) => vec![row(kr_client::options::registry::URL.to_owned(), Duration::ZERO, Err(error))],
+
+    match probes {
+        Ok(probes) => probes
+            .into_iter()
+            .map(|probe| row(probe.url, probe.took, probe.outcome.map_err(CliError::from)))
+            .collect(),
+        Err(error) => vec![row(service.url_property().to_owned(), Duration::ZERO, Err(error))],
     }
 }
 

@@ -5,7 +5,6 @@
 
 use std::path::{Path, PathBuf};
 
-use kr_client::options::registry;
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
@@ -198,7 +197,8 @@ impl GlobalSettings {
         }
         pairs
             .extend(context.global.tunnel_options().map(|option| (option.property.to_owned(), option.value)));
-        pairs.extend(context.global.schema_registry_url.clone().map(|url| (registry::URL.to_owned(), url)));
+        let urls = context.global.service_options();
+        pairs.extend(urls.map(|(_, service, url)| (service.url_property().to_owned(), url.clone())));
         let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
         if !context.global.bootstrap.is_empty() {
             servers.clone_from(&context.global.bootstrap);

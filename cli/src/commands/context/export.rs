@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use kr_client::options::service::Service;
+
 use crate::commands::prelude::*;
 use crate::config::export::{ExportFormat, write};
 use crate::config::secrets;
@@ -32,7 +34,7 @@ pub struct ExportArgs {
 pub fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::choose(args.name.as_deref(), context)?;
     let mut options = context.client_options()?;
-    context.add_registry(&mut options)?;
+    context.add_service(Service::Registry, &mut options)?;
     let text = write(&options, args.format, args.out.is_some());
     let Some(file) = &args.out else {
         context.io.print(text)?;

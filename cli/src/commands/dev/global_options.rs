@@ -66,6 +66,7 @@ fn warn(unused: &UnusedOptions, context: &mut Context) {
         ("property", "-X", !global.properties.is_empty()),
         ("command-config", "--command-config", global.command_config.is_some()),
         ("schema-registry-url", "--schema-registry-url", global.schema_registry_url.is_some()),
+        ("connect-url", "--connect-url", global.connect_url.is_some()),
         ("sasl-password-stdin", "--sasl-password-stdin", global.sasl_password_stdin),
         ("address-map", "--address-map", !global.address_map.is_empty()),
         ("proxy", "--proxy", global.proxy.is_some()),

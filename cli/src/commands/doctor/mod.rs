@@ -5,8 +5,9 @@ mod rows;
 
 use std::collections::BTreeSet;
 
+use kr_connect::Connect;
 use kr_health::checks::{self, Check, Finding};
-use kr_health::{Cause, CauseKind, CheckId};
+use kr_health::{Cause, CauseKind, CheckId, Data};
 use kr_kafka::finding::Severity;
 use kr_ops::advice::diagnose;
 use kr_ops::facts::{Reading, Wanted};
@@ -52,6 +53,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         let rows = wanted.into_iter().map(CheckRow::from).collect();
         return context.show(&Report::of(rows));
     }
+    let connect = select_workers(args, &mut wanted, context).await?;
     let client = context.client().await?;
     if client.options().controllers && args.only.is_empty() {
         context.note("controllers report only the quorum; connect to a broker for the other checks");
@@ -60,7 +62,8 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
     let expected_denials = context.config.expectations.denied.clone();
     let Reading { mut facts, gaps, excused } =
-        Reading::of(&client, &Wanted { data, all_configs: true, expected_denials, topics: None }).await?;
+        Reading::of(&client, &Wanted { data, all_configs: true, expected_denials, topics: None, connect })
+            .await?;
     forget_expected_denials(&client, context);
     let ignored = context.config.expectations.apply(&mut facts);
 
@@ -110,6 +113,27 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.note("the checks fail until every broker is back");
     }
     Ok(Exit::CONDITION)
+}
+
+/// Returns the workers that the checks need. Without workers, their checks are left out, unless the user has named them.
+async fn select_workers(
+    args: &DoctorArgs,
+    wanted: &mut Vec<&Check>,
+    context: &mut Context,
+) -> Result<Option<Connect>, CliError> {
+    let is_of_connect = |check: &&Check| check.rule.needs.contains(&Data::Connectors);
+    if !wanted.iter().any(is_of_connect) {
+        return Ok(None);
+    }
+    if !args.only.is_empty() {
+        return context.required_connect().await.map(Some);
+    }
+
+    let connect = context.connect()?;
+    if connect.is_none() {
+        wanted.retain(|check| !is_of_connect(check));
+    }
+    Ok(connect)
 }
 
 fn describe_result(findings: &[Finding], skipped: &BTreeSet<CheckId>, causes: &[Cause]) -> String {

@@ -9,6 +9,7 @@ use clap::Args;
 use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
 use kr_collect::GroupSurvey;
+use kr_connect::Connect;
 use kr_health::{Cause, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
@@ -169,7 +170,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let mut survey = GroupSurvey::new(&client, &silent);
     let cases = survey.examine(&names, args.between).await?;
     let hidden = client.hidden(Listing::CommittedOffsets).await.map(|hidden| hidden.to_string());
-    let causes = causes_in_cluster(&client, &cases, &survey.unread).await.unwrap_or_else(|error| {
+    let connect = context.connect()?;
+    let causes = causes_in_cluster(&client, connect, &cases, &survey.unread).await.unwrap_or_else(|error| {
         context.warn(&format!("warning: causes in the cluster are unknown: {error}"));
         Vec::new()
     });
@@ -231,6 +233,7 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
 /// Returns the causes in the cluster that keep some of the groups from working. Healthy groups need no requests.
 async fn causes_in_cluster(
     client: &Client,
+    connect: Option<Connect>,
     cases: &[GroupEvidence],
     unread: &[(String, Error)],
 ) -> Result<Vec<Cause>, CliError> {
@@ -249,6 +252,6 @@ async fn causes_in_cluster(
         return Ok(Vec::new());
     }
     let topics = groups.iter().flat_map(|group| &group.topics).map(|topic| topic.topic.to_string()).collect();
-    let reading = Reading::of(client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
+    let reading = Reading::of(client, &Wanted { topics: Some(topics), connect, ..Wanted::causes() }).await?;
     Ok(diagnose(&Facts { groups, unread_groups, ..reading.facts }))
 }

@@ -229,7 +229,7 @@ async fn add_rows(
         let view = record.borrow();
         while let Some(schema) = decoder.missing(&view, Fields::BOTH) {
             if let Err(error) = decoder.load(schema).await {
-                report.failures.push(Failure::of_registry("schema registry", &error));
+                report.failures.push(Failure::of_service("schema registry", &error));
             }
         }
         let decoded = decoder.decode(&view, Fields::BOTH);

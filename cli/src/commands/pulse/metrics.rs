@@ -1,5 +1,6 @@
 //! Metrics of `kr pulse -o prometheus` and `kr pulse --listen`.
 
+use kr_connect::{State, Summary};
 use kr_health::Data;
 use kr_health::nodes::{Disk, NodeFacts};
 use kr_health::{GroupSummary, TopicLag};
@@ -50,6 +51,7 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     }
     add_brokers(&mut metrics, &pulse.brokers, sees_all, is_exact);
     add_nodes(&mut metrics, &state.node_facts());
+    add_connectors(&mut metrics, state);
     add_ignored(&mut metrics, state);
     metrics
 }
@@ -166,6 +168,25 @@ fn add_nodes(metrics: &mut Metrics, nodes: &NodeFacts) {
     for (id, certificate) in &nodes.certificates {
         expiry.sample(&[("node", id)], Some(certificate.until_ms / 1000));
     }
+}
+
+fn add_connectors(metrics: &mut Metrics, state: &ClusterState) {
+    let Some(connect) = &state.unrecorded.connect else { return };
+    metrics
+        .gauge("connect_up", "1 if a worker of Kafka Connect lists the connectors.")
+        .sample(&[], Some(u8::from(connect.is_ok())));
+
+    let mut add = |name: &str, help: &'static str, value: fn(&Summary) -> usize| {
+        let mut gauge = metrics.gauge(name, help);
+        for connector in connect.iter().flat_map(|facts| &facts.connectors) {
+            gauge.sample(&[("connector", &connector.name)], Some(value(connector)));
+        }
+    };
+    add("connector_failed", "1 if the connector or one of its tasks has failed.", |connector| {
+        usize::from(connector.state == State::Failed)
+    });
+    add("connector_tasks", "Tasks of the connector.", |connector| connector.tasks);
+    add("connector_running_tasks", "Tasks of the connector that run.", |connector| connector.running_tasks);
 }
 
 fn add_ignored(metrics: &mut Metrics, state: &ClusterState) {

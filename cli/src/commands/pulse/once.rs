@@ -12,7 +12,7 @@ use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::hedge::Hedge;
-use kr_monitor::poller::{self, PollOptions, PollerCommand, diagnosis, requests};
+use kr_monitor::poller::{self, PollOptions, PollerCommand, connectors, diagnosis, requests};
 use kr_monitor::requests::Purpose;
 use kr_monitor::snapshot::{
     Broker, MIN_ISR, Observation, ObservedValue, Search, Source, TopicList, UnknownReason,
@@ -36,6 +36,7 @@ const SEARCH_WAIT: Duration = Duration::from_secs(16);
 /// Returns the state with everything that alarms depend on.
 pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Result<ClusterState, CliError> {
     options.client.needs.brokers = true;
+    let connect = options.connect.take();
     let time_limit = options.client.timeout;
     let expectations = Arc::clone(&context.config.expectations);
     // Tasks end when this set is dropped.
@@ -63,7 +64,12 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
         }
     }
     add_minimums(&client, &mut cluster).await?;
-    search(&client, &mut cluster, groups).await;
+
+    let connectors = async { Some(connectors::read(connect.as_ref()?, &client).await) };
+    let ((), connectors) = tokio::join!(search(&client, &mut cluster, groups), connectors);
+    if let Some(seen) = connectors {
+        cluster.observe_unrecorded(cluster.now, seen);
+    }
     Ok(cluster)
 }
 

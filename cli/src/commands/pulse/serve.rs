@@ -103,7 +103,7 @@ impl Exporter {
         match update {
             ClusterUpdate::Observed(seen) => state.observe(seen),
             ClusterUpdate::Failed(failure) => state.fail(failure),
-            ClusterUpdate::Unrecorded(at, seen) => state.unrecorded.observe(at, seen),
+            ClusterUpdate::Unrecorded(at, seen) => state.observe_unrecorded(at, seen),
             ClusterUpdate::Traffic(traffic) => state.record_traffic(traffic),
             ClusterUpdate::Events(mut events) => {
                 events.retain(|event| !matches!(event.change, Change::Group { .. }));

@@ -245,7 +245,7 @@ pub fn failure(target: &str, error: kr_registry::Error) -> Result<Failure, CliEr
     if error.is_unavailable() || error.may_have_been_done() {
         return Err(error.into());
     }
-    Ok(Failure::of_registry(target, &error))
+    Ok(Failure::of_service(target, &error))
 }
 
 /// Returns the text of a schema in lines. Registries store JSON in a single one.

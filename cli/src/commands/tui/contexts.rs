@@ -143,6 +143,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
         environment,
         client: client.clone(),
         registry,
+        connect: context.connect()?,
         adviser: context.adviser(),
         supervisor,
     };

@@ -1,17 +1,22 @@
 //! `kr undo show` and `apply`: compare the current state with the journal, and undo a change.
 
+use std::collections::BTreeMap;
+
 use kr_client::ErrorCode;
 use kr_client::journal::JournalEntry;
 use kr_client::journal::Outcome;
-use kr_client::undo::{RegistryChange, UndoData};
+use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
+use kr_connect::Connect;
+use kr_ops::send::Target;
 use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data_of};
 use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::value::RestoredValue;
-use kr_ops::undo::{intent, parts, registry};
+use kr_ops::undo::{connectors, intent, parts, registry};
 use kr_registry::Registry;
 
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
+use crate::connector_change;
 use crate::journal::entries;
 
 /// Arguments of `kr undo show`.
@@ -76,6 +81,10 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
         let values = registry::values(&select_registry(&entry, urls, context)?, changes).await?;
         return print(Report::of(values), context);
     }
+    if let UndoData::Connectors { urls, changes } = &undo {
+        let (values, _) = connectors::plan(&select_workers(&entry, urls, context)?, changes).await?;
+        return print(Report::of(values), context);
+    }
     check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
     print(Report::of(parts::values(&parts::read(&client, &undo).await?)), context)
@@ -99,6 +108,10 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     if let UndoData::Registry { urls, changes } = &undo {
         let selected = select_registry(&entry, urls, context)?;
         return apply_to_registry(args, &entry, (&selected, changes), context).await;
+    }
+    if let UndoData::Connectors { urls, changes } = &undo {
+        let connect = select_workers(&entry, urls, context)?;
+        return apply_to_connectors(args, &entry, (&connect, changes), context).await;
     }
     check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
@@ -163,6 +176,46 @@ async fn apply_to_registry(
         registry::send(selected, changes, report).await.map(|()| None)
     })
     .await?;
+    print(report, context)
+}
+
+/// Returns the selected workers if they are those with these URLs, on which the change was made.
+fn select_workers(entry: &JournalEntry, urls: &[String], context: &mut Context) -> Result<Connect, CliError> {
+    if let Some(connect) =
+        context.connect()?.filter(|connect| connect.urls().iter().any(|url| urls.contains(url)))
+    {
+        return Ok(connect);
+    }
+    let urls = urls.join(",");
+    let option = kr_text::shell::option("--connect-url", &urls);
+    let message = format!("{} was made on the workers {urls}, which are not selected", entry.id);
+    Err(CliError::new(Kind::Refused, message).hint(format!("select their context, or use {option}")))
+}
+
+async fn apply_to_connectors(
+    args: &ApplyArgs,
+    entry: &JournalEntry,
+    (connect, changes): (&Connect, &BTreeMap<String, ConnectorChange>),
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    // A port forward can give other workers the same address.
+    check_cluster(entry, connect.worker().await.ok().and_then(|worker| worker.kafka_cluster_id))?;
+    let (items, steps) = connectors::plan(connect, changes).await?;
+    if !args.anyway {
+        check_unchanged(entry, &items)?;
+    }
+
+    let actions = steps.actions.clone();
+    let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
+    if !actions.is_empty() {
+        let reviewed = change::review(context, intent::of_connectors(entry, steps)).await?;
+        change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
+            let is_of =
+                |value: &RestoredValue, name: &str| value.object == Target::Connector(name.to_owned());
+            connector_change::send(context, connect, &actions, report, is_of).await
+        })
+        .await?;
+    }
     print(report, context)
 }
 

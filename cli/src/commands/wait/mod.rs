@@ -5,7 +5,8 @@
 use std::time::Duration;
 
 use kr_client::options::Deadline;
-use kr_ops::condition::Condition;
+use kr_connect::Connect;
+use kr_ops::condition::{Condition, ConnectorCondition};
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_duration;
 use tokio::time::Instant;
@@ -24,6 +25,8 @@ const HELP: &str = "Conditions:
   broker=ID:unfenced   the broker is registered and not fenced
   broker=ID:fenced     the broker is fenced
   feature=NAME>=LEVEL  the finalized level of the feature is at least LEVEL
+  connector=NAME       the connector and all its tasks are running
+  connector=NAME:STATE it is in this state: paused, stopped, failed, absent, ...
 
 isr-full without a topic and lag= fail with exit code 5 if topics may be hidden from this user.
 
@@ -42,11 +45,27 @@ const LAST_CHECK_GRACE: Duration = Duration::from_secs(2);
 #[command(after_help = HELP)]
 pub struct WaitArgs {
     /// Condition to wait for; if repeated, all must be true
-    #[arg(long = "for", value_name = "CONDITION", required = true)]
-    conditions: Vec<Condition>,
+    #[arg(long = "for", value_name = "CONDITION", required = true, value_parser = Awaited::parse)]
+    conditions: Vec<Awaited>,
     /// Time between two checks
     #[arg(long, value_name = "DURATION", default_value = "500ms", value_parser = parse_duration)]
     interval: Duration,
+}
+
+/// Condition, by the servers that answer it.
+#[derive(Clone, Debug)]
+enum Awaited {
+    OfBrokers(Condition),
+    OfWorkers(ConnectorCondition),
+}
+
+impl Awaited {
+    fn parse(text: &str) -> Result<Self, String> {
+        match text.strip_prefix("connector=") {
+            Some(rest) => ConnectorCondition::parse(rest).map(Self::OfWorkers),
+            None => text.parse().map(Self::OfBrokers),
+        }
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -83,10 +102,14 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
     let began = Instant::now();
     // A single request must not exceed the total time by much, but the last one still needs time for its response.
     context.deadline = Deadline::after(time_limit.saturating_add(LAST_CHECK_GRACE));
+    let needs_brokers = args.conditions.iter().any(|condition| matches!(condition, Awaited::OfBrokers(_)));
+    let needs_workers = args.conditions.iter().any(|condition| matches!(condition, Awaited::OfWorkers(_)));
+    let connect = if needs_workers { Some(context.required_connect().await?) } else { None };
+
     let mut client: Option<Client> = None;
     loop {
         context.start_poll();
-        if client.is_none() {
+        if needs_brokers && client.is_none() {
             match context.client().await {
                 Ok(connected) => client = Some(connected),
                 // An invalid configuration will not become valid.
@@ -94,7 +117,7 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
                 Err(_) => {}
             }
         }
-        let rows = check_conditions(args, client.as_ref(), began).await?;
+        let rows = check_conditions(args, client.as_ref(), connect.as_ref(), began).await?;
         let is_done = rows.iter().all(|row| row.holds);
         let is_late = began.elapsed() + args.interval > time_limit;
         if is_done || is_late {
@@ -118,20 +141,27 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
 async fn check_conditions(
     args: &WaitArgs,
     client: Option<&Client>,
+    connect: Option<&Connect>,
     began: Instant,
 ) -> Result<Vec<WaitRow>, CliError> {
     let mut rows = Vec::new();
     for condition in &args.conditions {
-        let (holds, seen) = match client {
+        let (condition, checked) = match condition {
+            Awaited::OfBrokers(condition) => {
+                (condition.to_string(), async { Some(condition.check(client?).await) }.await)
+            }
+            Awaited::OfWorkers(condition) => {
+                (condition.to_string(), async { Some(condition.check(connect?).await) }.await)
+            }
+        };
+        let (holds, seen) = match checked {
             None => (false, "the cluster cannot be reached".to_owned()),
-            Some(client) => match condition.check(client).await {
-                Ok(seen) => seen,
-                Err(error) if error.kind == Kind::Denied => return Err(error),
-                Err(error) => (false, with_causes(&error)),
-            },
+            Some(Ok(seen)) => seen,
+            Some(Err(error)) if error.kind == Kind::Denied => return Err(error),
+            Some(Err(error)) => (false, with_causes(&error)),
         };
         let after_ms = began.elapsed().as_millis();
-        rows.push(WaitRow { condition: condition.to_string(), holds, seen, after_ms });
+        rows.push(WaitRow { condition, holds, seen, after_ms });
     }
     Ok(rows)
 }

@@ -47,6 +47,17 @@ use Effect::{Changes, Local, LosesData, Reads, Streams};
 
 /// Commands that other tests cover, with the location of these tests.
 pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
+    ("connect apply", "cli/tests/it/connect: it needs a worker"),
+    ("connect delete", "cli/tests/it/connect: it needs a worker"),
+    ("connect describe", "cli/tests/it/connect: it needs a worker"),
+    ("connect list", "cli/tests/it/connect: it needs a worker"),
+    ("connect offset list", "cli/tests/it/connect: it needs a worker"),
+    ("connect offset reset", "cli/tests/it/connect: it needs a worker"),
+    ("connect pause", "cli/tests/it/connect: it needs a worker"),
+    ("connect plugins", "cli/tests/it/connect: it needs a worker"),
+    ("connect restart", "cli/tests/it/connect: it needs a worker"),
+    ("connect resume", "cli/tests/it/connect: it needs a worker"),
+    ("connect stop", "cli/tests/it/connect: it needs a worker"),
     ("dev acls", "cli/tests/dev"),
     ("dev add-user", "cli/tests/dev"),
     ("dev clients", "cli/tests/dev/trace.rs"),

@@ -1,7 +1,7 @@
 //! Options of a client, set directly or with the names of Kafka's client properties.
 //!
 //! [`properties`] contains the table of names, [`security`] the options for TLS and SASL, [`tunnel`] those for
-//! proxies, and [`registry`] those for a schema registry.
+//! proxies, and [`service`] those for a schema registry and Kafka Connect.
 
 mod address;
 pub mod aws;
@@ -12,9 +12,9 @@ mod login_module;
 mod needs;
 mod node_login;
 pub mod properties;
-pub mod registry;
 pub mod secret;
 pub mod security;
+pub mod service;
 pub mod strimzi;
 mod tls;
 pub mod tunnel;
@@ -23,6 +23,7 @@ mod value;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use self::service::Service;
 use crate::login_history::LoginHistory;
 use crate::safety::Guard;
 use crate::tap::Tap;
@@ -31,9 +32,9 @@ pub use address::Address;
 pub use deadline::Deadline;
 pub use needs::Needs;
 pub use node_login::NodeLogin;
-pub use registry::RegistryOptions;
 pub use secret::Secret;
 pub use security::Security;
+pub use service::ServiceOptions;
 pub use tunnel::Tunnel;
 pub use value::OptionsError;
 
@@ -73,7 +74,9 @@ pub struct Options {
     /// Address map and proxy.
     pub tunnel: Tunnel,
     /// Settings of the schema registry.
-    pub registry: RegistryOptions,
+    pub registry: ServiceOptions,
+    /// Settings of the workers of Kafka Connect.
+    pub connect: ServiceOptions,
     /// `default.api.timeout.ms`: maximum time for a call with all its retries.
     pub timeout: Duration,
     /// Common deadline for all calls.
@@ -113,7 +116,8 @@ impl Default for Options {
             first_api_versions: Arc::default(),
             node_login: None,
             tunnel: Tunnel::default(),
-            registry: RegistryOptions::default(),
+            registry: ServiceOptions::default(),
+            connect: ServiceOptions::default(),
             timeout: Duration::from_secs(30),
             deadline: Deadline::default(),
             request_timeout: REQUEST_TIMEOUT,
@@ -134,6 +138,22 @@ impl Options {
     /// Returns the defaults with a guard that allows every change, for a program that has started the cluster itself.
     pub fn unguarded() -> Self {
         Self { guard: Arc::new(Guard::open()), ..Self::default() }
+    }
+
+    /// Returns the settings of a service.
+    pub fn service(&self, service: Service) -> &ServiceOptions {
+        match service {
+            Service::Registry => &self.registry,
+            Service::Connect => &self.connect,
+        }
+    }
+
+    /// Returns the settings of a service, to change them.
+    pub fn service_mut(&mut self, service: Service) -> &mut ServiceOptions {
+        match service {
+            Service::Registry => &mut self.registry,
+            Service::Connect => &mut self.connect,
+        }
     }
 
     /// Applies the timeout that the user has chosen. No wait is longer, and every response gets a third of it, up to 30 s

@@ -4,6 +4,7 @@
 //! contains more than this client needs. Properties that would weaken security if they were ignored are rejected
 //! instead.
 
+mod connect;
 mod registry;
 
 use std::path::PathBuf;
@@ -35,13 +36,15 @@ pub struct Property {
 enum Setter {
     /// Function that receives the used name and the value.
     To(fn(&mut Options, &'static str, &str) -> Result<(), InvalidValue>),
+    /// The property does for Kafka Connect what the one with this name does for the schema registry.
+    LikeRegistry(&'static str),
     /// The property exists in other clients but has no effect here.
     Nothing,
 }
 
 /// Returns all known properties.
 pub fn known() -> impl Iterator<Item = &'static Property> {
-    TABLE.iter().chain(registry::TABLE)
+    TABLE.iter().chain(registry::TABLE).chain(connect::TABLE)
 }
 
 /// Finds a property by any of its names.
@@ -72,8 +75,21 @@ impl Property {
 
     /// Sets the property, which was found by the name `key`.
     pub(super) fn apply(&self, options: &mut Options, key: &str, value: &str) -> Result<(), InvalidValue> {
-        let Setter::To(set) = self.set else { return Ok(()) };
-        set(options, self.names().find(|name| *name == key).unwrap_or(self.name), value)
+        self.apply_as(options, self.names().find(|name| *name == key).unwrap_or(self.name), value)
+    }
+
+    fn apply_as(&self, options: &mut Options, name: &'static str, value: &str) -> Result<(), InvalidValue> {
+        match self.set {
+            Setter::To(set) => set(options, name, value),
+            Setter::LikeRegistry(model) => {
+                let model = find(model).expect("a test finds the model of each property");
+                std::mem::swap(&mut options.registry, &mut options.connect);
+                let applied = model.apply_as(options, name, value);
+                std::mem::swap(&mut options.registry, &mut options.connect);
+                applied
+            }
+            Setter::Nothing => Ok(()),
+        }
     }
 
     /// Returns true if the property has an effect in this client.

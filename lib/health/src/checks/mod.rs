@@ -6,8 +6,9 @@ pub(crate) mod tests;
 
 use crate::facts::Facts;
 use crate::problems::{
-    blocked_group, expiring_certificate, expiring_records, failed_disk, full_disk, hanging_transaction,
-    lost_records, rebalance_loop, slow_group, stopped_group, stuck_group, stuck_rebalance,
+    blocked_group, connectors, expiring_certificate, expiring_records, failed_disk, full_disk,
+    hanging_transaction, lost_records, rebalance_loop, slow_group, stopped_group, stuck_group,
+    stuck_rebalance,
 };
 pub use crate::symptoms::check::{Check, Finding};
 use crate::symptoms::{activity, brokers, groups, partitions, quorum, settings};
@@ -39,6 +40,7 @@ pub fn checks() -> impl Iterator<Item = &'static Check> {
         quorum::CHECKS,
         activity::CHECKS,
         groups::CHECKS,
+        connectors::CHECKS,
         OF_PROBLEMS,
     ];
     let mut all: Vec<&Check> = lists.into_iter().flatten().collect();

@@ -8,10 +8,11 @@ use kr_client::admin::{ClusterNode, QuorumReplica, QuorumStatus, Reassignment, T
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::options::Address;
 use kr_client::versions::Feature;
+use kr_connect::{State, Summary, TargetState};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 
 use super::checks;
-use crate::facts::Facts;
+use crate::facts::{ConnectFacts, Facts};
 use crate::nodes::*;
 
 const NOW: i64 = 1_700_000_000_000;
@@ -228,6 +229,9 @@ pub(crate) const CASES: &[Case] = &[
         )
     }),
     ("A05", |f| f.groups.push(group(StuckRebalance).into())),
+    ("C01", |f| *f = with_sink(State::Failed, None, None)),
+    ("C02", |f| *f = with_sink(State::Unassigned, None, None)),
+    ("C03", |f| *f = with_sink(State::Running, Some("other"), None)),
     ("G01", |f| f.groups.push(group(StuckGroup).into())),
     ("G02", |f| f.groups.push(group(SlowGroup).into())),
     ("G03", |f| f.groups.push(group(StoppedGroup).into())),
@@ -281,6 +285,31 @@ pub(crate) fn group(kind: CauseKind) -> GroupSummary {
 pub(crate) fn transaction(doubt: Option<&str>) -> BlockingTransaction {
     let (topic_partition, doubt) = (TopicPartition::new("orders", PartitionId(0)), doubt.map(str::to_owned));
     BlockingTransaction { topic_partition, producer_id: 7, last_stable_offset: 4, held_back: 6, doubt }
+}
+
+/// Returns a cluster with a sink whose group is `billing`.
+pub(crate) fn with_sink(state: State, other_cluster: Option<&str>, problem: Option<CauseKind>) -> Facts {
+    let sink = Summary {
+        name: "archive".to_owned(),
+        kind: "sink".to_owned(),
+        class: String::new(),
+        state,
+        target: TargetState::Running,
+        has_failed_itself: false,
+        tasks: 1,
+        running_tasks: 0,
+        failed_tasks: vec![0],
+        cause: None,
+        workers: Default::default(),
+        group: Some("billing".to_owned()),
+        topics: Vec::new(),
+    };
+    let connect = ConnectFacts { connectors: vec![sink], other_cluster: other_cluster.map(str::to_owned) };
+    Facts {
+        connect: connect.into(),
+        groups: Vec::from_iter(problem.map(|kind| group(kind).into())),
+        ..healthy()
+    }
 }
 
 fn set_everywhere(facts: &mut Facts, key: &str, value: &str) {

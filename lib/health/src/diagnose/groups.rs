@@ -69,6 +69,7 @@ fn add_to_effects(
             patient.kind == Some(CauseKind::BlockedGroup)
                 && patient.stalled.iter().any(|at| cause.scope.has(at))
         }
+        CauseKind::FailedConnector | CauseKind::IdleConnector => cause.scope.groups.contains(patient.id),
         CauseKind::BrokerCutOff if is_left_with_old_leader(cause, topics, patient) => true,
         _ => broken.iter().any(|at| cause.scope.has(at)),
     };

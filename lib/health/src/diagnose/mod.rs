@@ -21,9 +21,9 @@ use crate::facts::Facts;
 use crate::kind::{CauseKind, Family};
 use crate::partition::BrokerState;
 use crate::problems::{
-    absent_broker, expiring_certificate, failed_disk, flapping_broker, full_disk, hanging_transaction,
-    lost_quorum, lost_voter, no_answer, no_offsets_topic, split_quorum, unclean_election,
-    unsteady_controller,
+    absent_broker, connectors, expiring_certificate, failed_disk, flapping_broker, full_disk,
+    hanging_transaction, lost_quorum, lost_voter, no_answer, no_offsets_topic, split_quorum,
+    unclean_election, unsteady_controller,
 };
 
 /// Returns the causes of a cluster's problems, the most urgent first.
@@ -55,6 +55,7 @@ fn run_rules(facts: &Facts) -> Vec<Cause> {
 
     no_offsets_topic::add(facts, &mut causes);
     causes.extend(hanging_transaction::find(facts));
+    causes.extend(connectors::find(facts));
     groups::add(facts, &mut causes);
 
     causes.extend(flapping_broker::find(facts));

@@ -11,13 +11,16 @@ use crate::kind::Family;
 /// Returns those of a cluster's `causes` that concern an object. Their effects and their advice cover only that object.
 pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Cause> {
     let concerning: Vec<&Cause> = causes.iter().filter(|cause| cause.concerns(subject)).collect();
-    if concerning.is_empty() || matches!(subject, Subject::Node(_)) {
+    if concerning.is_empty() || matches!(subject, Subject::Node(_) | Subject::Connector(_)) {
         return concerning.into_iter().cloned().collect();
     }
 
     // Only the whole cluster tells a slow link from a slow broker, so the object alone decides no cause.
     let alone = diagnose(&facts_of(subject, facts));
     let restrict = |cause: &Cause| {
+        if cause.kind.family() == Family::Connector {
+            return cause.clone();
+        }
         let same_kind = || alone.iter().filter(|own| own.kind == cause.kind);
         let own = same_kind().find(|own| own.target == cause.target).or_else(|| {
             // The target of a hanging transaction is the first of all.
@@ -45,7 +48,7 @@ fn facts_of(subject: &Subject, facts: &Facts) -> Facts {
     let named = |name: &str| facts.topics.iter().find(|topic| topic.name == name).cloned();
 
     let topics: Vec<Topic> = match subject {
-        Subject::Node(_) => facts.topics.clone(),
+        Subject::Node(_) | Subject::Connector(_) => facts.topics.clone(),
         Subject::Topic(name) => named(name).into_iter().collect(),
         Subject::Partition(wanted) => {
             let mut topic = named(&wanted.topic);

@@ -3,6 +3,7 @@
 
 pub(crate) mod absent_broker;
 pub(crate) mod blocked_group;
+pub(crate) mod connectors;
 pub(crate) mod declaration;
 pub(crate) mod expiring_certificate;
 pub(crate) mod expiring_records;
@@ -63,6 +64,8 @@ impl CauseKind {
             Self::SlowGroup => &slow_group::PROBLEM,
             Self::FlappingBroker => &flapping_broker::PROBLEM,
             Self::ExpiringCertificate => &expiring_certificate::PROBLEM,
+            Self::FailedConnector => &connectors::FAILED,
+            Self::IdleConnector => &connectors::IDLE,
         }
     }
 }

@@ -12,6 +12,7 @@
 
 mod advice;
 mod command;
+pub mod connectors;
 pub mod convert;
 pub mod diagnosis;
 pub mod displayed;
@@ -41,7 +42,7 @@ use kr_client::{Client, Error, Options};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 use tokio::sync::mpsc;
-use tokio::task::AbortHandle;
+use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::Instant;
 use tokio::time::{sleep, sleep_until};
 
@@ -68,6 +69,7 @@ use traffic::{RequestMeter, RequestTotals};
 
 pub use advice::Adviser;
 pub use command::{DataRequest, PollerCommand};
+pub use kr_connect::Connect;
 
 /// Maximum number of responses that wait to be processed.
 const ANSWERS: usize = 256;
@@ -98,6 +100,8 @@ pub struct PollOptions {
     pub needs_log: bool,
     /// Source of the hints for a failed connection.
     pub adviser: Adviser,
+    /// Workers whose connectors are polled.
+    pub connect: Option<Connect>,
 }
 
 impl PollOptions {
@@ -109,6 +113,7 @@ impl PollOptions {
             follow_log: true,
             needs_log: false,
             adviser: Adviser::default(),
+            connect: None,
         }
     }
 }
@@ -133,6 +138,11 @@ pub async fn run(
     };
     let (answers_in, mut answers) = mpsc::channel(ANSWERS);
     let (log_in, mut log) = mpsc::channel(ANSWERS);
+    // The task ends when this set is dropped.
+    let mut workers = JoinSet::new();
+    if let Some(connect) = options.connect.clone() {
+        workers.spawn(connectors::run(connect, client.clone(), sender.clone()));
+    }
     let mut poller = Poller::new(client.clone(), &options, meter, answers_in, sender);
     poller.focus = focus.unwrap_or_default();
     poller.schedule_polls();

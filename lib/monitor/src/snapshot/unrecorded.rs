@@ -1,11 +1,11 @@
 //! Data that is polled only for the pages that show it, and that recordings do not contain: write rates, the readers
-//! and all configs of a topic, transactional ids, ACLs, and advice. A state from a recording has none of it.
+//! and all configs of a topic, transactional ids, ACLs, connectors, and advice. A state from a recording has none of it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, ConfigSource, TransactionDescription, TransactionListing};
-use kr_health::Expectations;
+use kr_health::{ConnectFacts, Expectations};
 
 use super::shared::Shared;
 use super::throughput::{Throughput, TopicMeasurement};
@@ -24,6 +24,8 @@ pub enum UnrecordedObservation {
     Transactions(Known<TransactionList>),
     /// All ACLs.
     Acls(Known<AclList>),
+    /// Connectors of Kafka Connect.
+    Connectors(Known<ConnectFacts>),
     /// Advice for the failure that follows.
     Advice(ConnectionAdvice),
 }
@@ -100,6 +102,8 @@ pub struct Unrecorded {
     pub transactions: Polled<Known<TransactionList>>,
     /// ACLs.
     pub acls: Polled<Known<AclList>>,
+    /// Connectors; absent if the context names no workers.
+    pub connect: Option<Known<Arc<ConnectFacts>>>,
     /// Advice for the latest failure to connect, which may be over.
     pub advice: Arc<ConnectionAdvice>,
     /// Expectations of the context for groups and topics.
@@ -122,6 +126,7 @@ impl Unrecorded {
             UnrecordedObservation::Readers(readers) => self.readers = Some((at, Arc::new(readers))),
             UnrecordedObservation::Configs(configs) => self.configs = Some((at, Arc::new(configs))),
             UnrecordedObservation::Transactions(list) => self.transactions = Some((at, Arc::new(list))),
+            UnrecordedObservation::Connectors(facts) => self.connect = Some(facts.map(Arc::new)),
             UnrecordedObservation::Advice(advice) => self.advice = Arc::new(advice),
             UnrecordedObservation::Acls(list) => self.acls = Some((at, Arc::new(list))),
         }

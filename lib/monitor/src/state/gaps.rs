@@ -36,7 +36,12 @@ impl ClusterState {
         let excused_groups =
             undescribed.filter(|reason| self.is_excused(Data::GroupProgress, reason)).count();
         let of_groups = if self.unmeasured_groups() > excused_groups { self.group_gap() } else { None };
-        open.map(|gap| gap.describe()).chain(of_groups).collect()
+
+        let connect = self.unrecorded.connect.iter().flatten();
+        let other_cluster = connect.filter_map(|facts| facts.other_cluster.as_ref());
+        let of_workers =
+            other_cluster.map(|id| format!("the Connect workers belong to another Kafka cluster, {id}"));
+        open.map(|gap| gap.describe()).chain(of_groups).chain(of_workers).collect()
     }
 
     /// Returns the data that the cluster does not offer, or denies as the context expects.
@@ -93,6 +98,11 @@ impl ClusterState {
                 self.moving.as_ref().and_then(|seen| denial(&seen.value)),
             ),
             (Data::TopicConfigs, "min.insync.replicas is unknown: ", minimum),
+            (
+                Data::Connectors,
+                "failed connectors may be missing: ",
+                self.unrecorded.connect.clone().and_then(Result::err),
+            ),
         ];
         reasons
             .into_iter()

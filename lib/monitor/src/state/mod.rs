@@ -36,7 +36,7 @@ use crate::format::Zone;
 use crate::lab::{Fault, InjectedFault, Lab};
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::shared::Shared;
-use crate::snapshot::unrecorded::Unrecorded;
+use crate::snapshot::unrecorded::{Unrecorded, UnrecordedObservation};
 use crate::snapshot::{
     Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Mode, Observation, ObservedValue,
     OngoingReassignment, Partition, PartitionElr, PartitionEnds, Quorum, Reachability, Source, Time,
@@ -187,6 +187,12 @@ impl ClusterState {
         self.now = now;
         self.derived = Derived::default();
         self.expire_failures(now);
+    }
+
+    /// Updates the snapshot with data that recordings do not contain.
+    pub fn observe_unrecorded(&mut self, at: Time, observation: UnrecordedObservation) {
+        self.outdate_causes();
+        self.unrecorded.observe(at, observation);
     }
 
     /// Updates the snapshot with an observation.

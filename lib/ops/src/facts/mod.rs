@@ -12,10 +12,11 @@ use kr_client::cluster_view::Topic;
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, Error, ErrorClass, Route};
 use kr_collect::{GroupSurvey, NodeRequest};
+use kr_connect::Connect;
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
-use kr_health::{Data, Excused, Facts, History};
+use kr_health::{ConnectFacts, Data, Excused, Facts, History};
 use kr_kafka::profile::MetadataStore;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
@@ -55,6 +56,8 @@ pub struct Wanted {
     pub topics: Option<BTreeSet<String>>,
     /// Data whose denial is no gap.
     pub expected_denials: BTreeSet<Data>,
+    /// Workers whose connectors are read.
+    pub connect: Option<Connect>,
 }
 
 impl Wanted {
@@ -73,6 +76,7 @@ impl Wanted {
                 Quorum,
                 Reassignments,
                 Transactions,
+                Connectors,
             ]
             .into(),
             ..Self::default()
@@ -136,8 +140,8 @@ impl Reading {
         if let Some(outdated) = unconfirmed::outdated(client).filter(|_| self.facts.silent_quorum.is_none()) {
             self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
         }
-        let mut gaps: [Gaps; 5] = Default::default();
-        let [of_moves, of_nodes, of_configs, of_transactions, of_groups] = &mut gaps;
+        let mut gaps: [Gaps; 6] = Default::default();
+        let [of_moves, of_nodes, of_configs, of_transactions, of_groups, of_connectors] = &mut gaps;
         let facts = &mut self.facts;
         (
             facts.under_way,
@@ -147,6 +151,7 @@ impl Reading {
             facts.transactions,
             (facts.groups, facts.unread_groups),
             facts.history,
+            facts.connect,
         ) = tokio::join!(
             reassignments(client, facts, of_moves),
             eligible_replicas(client, &facts.topics),
@@ -155,6 +160,7 @@ impl Reading {
             transactions(client, wanted, facts, of_transactions),
             groups(client, wanted, facts, of_groups),
             history(client, wanted, facts),
+            connectors(client, wanted, of_connectors),
         );
         gaps.into_iter().for_each(|gaps| self.gaps.merge(gaps));
         Ok(())
@@ -263,6 +269,15 @@ async fn history(client: &Client, wanted: &Wanted, facts: &Facts) -> History {
         }
         _ => History::default(),
     }
+}
+
+async fn connectors(client: &Client, wanted: &Wanted, gaps: &mut Gaps) -> Arc<ConnectFacts> {
+    let Some(connect) = &wanted.connect else { return Arc::default() };
+    let facts = kr_collect::connectors(connect, client).await;
+    facts
+        .inspect_err(|error| gaps.add(&[Data::Connectors], Failure::of_service("connectors", error)))
+        .unwrap_or_default()
+        .into()
 }
 
 async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mut Gaps) -> NodeFacts {

@@ -10,6 +10,7 @@
 mod access;
 mod acls;
 mod configs;
+mod connectors;
 pub mod copies;
 mod elections;
 pub mod features;
@@ -152,5 +153,6 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::RegisterSchemas(subjects) => schemas::register(subjects),
         Change::DeleteSchemas(deleted) => schemas::delete(deleted),
         Change::SetCompatibility(levels) => schemas::set_compatibility(levels),
+        Change::Connectors(steps) => connectors::change(steps, review),
     }
 }

@@ -22,6 +22,8 @@ pub enum Target {
     Replica(TopicPartition, NodeId),
     /// Configs of a resource.
     Configs(ConfigTarget),
+    /// Connector of Kafka Connect.
+    Connector(String),
     /// ACL.
     Acl(Acl),
     /// Credentials of a user.

@@ -58,6 +58,11 @@ pub fn of_registry(entry: &JournalEntry, changes: &[RegistryChange]) -> Intent {
     intent(entry, steps.into_iter().flatten().collect())
 }
 
+/// Returns the intent to undo changes of connectors.
+pub fn of_connectors(entry: &JournalEntry, steps: crate::connectors::ConnectorSteps) -> Intent {
+    intent(entry, vec![Change::Connectors(steps)])
+}
+
 /// Returns the intent to undo these parts of a change.
 pub async fn of_parts(
     client: &Client,
@@ -101,7 +106,10 @@ pub async fn of_parts(
                     |(user, mechanism): &(String, i8)| (user.clone(), ScramMechanism::from_wire(*mechanism));
                 changes.push(Change::DeleteCredentials(credentials.iter().map(named).collect()));
             }
-            UndoData::Irreversible { .. } | UndoData::Registry { .. } | UndoData::Parts { .. } => {}
+            UndoData::Irreversible { .. }
+            | UndoData::Registry { .. }
+            | UndoData::Connectors { .. }
+            | UndoData::Parts { .. } => {}
         }
     }
     Ok(intent(entry, changes))

@@ -109,7 +109,7 @@ pub async fn send(
             Err(error) if error.may_have_been_done() => return Err(error.into()),
             Err(error) => {
                 let target = report.items.split_off(index).swap_remove(0).target;
-                report.failures.push(Failure::of_registry(target, &error));
+                report.failures.push(Failure::of_service(target, &error));
                 break;
             }
         }

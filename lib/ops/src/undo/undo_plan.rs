@@ -57,7 +57,9 @@ impl UndoPlan {
             UndoData::Quotas { quotas } => super::quotas::compare_quotas(client, quotas).await?,
             UndoData::DeleteCredentials { credentials } => super::credentials::describe(credentials),
             UndoData::Irreversible { .. } => Vec::new(),
-            UndoData::Parts { .. } | UndoData::Registry { .. } => return Err(nested_parts()),
+            UndoData::Parts { .. } | UndoData::Registry { .. } | UndoData::Connectors { .. } => {
+                return Err(nested_parts());
+            }
         };
         Ok(Self { steps, configs: changes })
     }

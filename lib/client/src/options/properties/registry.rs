@@ -1,13 +1,13 @@
 //! Properties of the schema registry, with the names of Confluent's clients.
 
-use super::super::registry::{BasicSource, BearerSource, RegistryUrl, URL};
+use super::super::service::{BasicSource, BearerSource, Service, ServiceUrl};
 use super::super::value::{InvalidValue, filled, hidden};
 use super::{Property, file, nothing, pem, refuse_if_set, row, store_type, verifies_host};
 
 #[rustfmt::skip]
 pub(super) const TABLE: &[Property] = &[
-    row(URL, &[], "URLs of the schema registry, separated by commas", |o, _, v| {
-        let urls: Option<_> = v.split(',').filter(|url| !url.trim().is_empty()).map(RegistryUrl::parse).collect();
+    row(Service::Registry.url_property(), &[], "URLs of the schema registry, separated by commas", |o, _, v| {
+        let urls: Option<_> = v.split(',').filter(|url| !url.trim().is_empty()).map(ServiceUrl::parse).collect();
         o.registry.urls = urls.ok_or(InvalidValue::Wanted("URLs such as https://HOST:PORT, separated by commas"))?;
         Ok(())
     }),

@@ -135,6 +135,7 @@ impl ClusterState {
             groups,
             unread_groups: self.diagnosis.undescribed.keys().cloned().collect(),
             transactions: self.diagnosis.transactions.found.clone(),
+            connect: self.unrecorded.connect.clone().and_then(Result::ok).unwrap_or_default(),
             history: history::of(self),
             now_ms: self.now.0,
             ..Facts::default()

@@ -1,4 +1,4 @@
-//! Idle connections to one server of a registry, which later requests use again.
+//! Idle connections to one server of a service, which later requests use again.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};

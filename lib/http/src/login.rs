@@ -1,7 +1,7 @@
-//! Decides which login and which TLS settings a server of the registry gets.
+//! Decides which login and which TLS settings a server gets.
 //!
-//! The registry's own settings come first. Without them, those of the brokers apply. SCRAM never reveals a password to a
-//! broker, but HTTP does, so the brokers' login is sent unasked only to a registry of their cluster, over a safe
+//! The service's own settings come first. Without them, those of the brokers apply. SCRAM never reveals a password to a
+//! broker, but HTTP does, so the brokers' login is sent unasked only to a service of their cluster, over a safe
 //! connection, and after the server has demanded a login.
 
 use std::net::IpAddr;
@@ -10,8 +10,8 @@ use kr_client::Options;
 use kr_client::connection::TokenSource;
 use kr_client::connection::http::address_of;
 use kr_client::options::Secret;
-use kr_client::options::registry::{BasicSource, BearerSource, RegistryUrl};
 use kr_client::options::security::{LoginHandler, OauthOptions, TlsOptions};
+use kr_client::options::service::{BasicSource, BearerSource, Service, ServiceUrl};
 use percent_encoding::percent_decode_str;
 
 use crate::error::{Error, ErrorKind};
@@ -29,12 +29,12 @@ pub(crate) enum Credentials {
 pub(crate) enum Login {
     /// There is none.
     None,
-    /// Credentials for the registry, with the property that selects them.
-    Own(Credentials, &'static str),
+    /// Credentials for the service, with the property that selects them.
+    Own(Credentials, String),
     /// Credentials of the brokers, for a server that demands a login.
     OfBrokers(Credentials),
     /// The brokers have credentials, which this server does not get for this reason.
-    Withheld(&'static str),
+    Withheld(String),
 }
 
 fn missing(wanted: &str, source: &str) -> Error {
@@ -47,10 +47,10 @@ fn bearer(oauth: &OauthOptions) -> Result<Credentials, Error> {
 }
 
 impl Login {
-    pub(crate) fn of(url: &RegistryUrl, options: &Options) -> Result<Self, Error> {
-        let own = match own_bearer(options)? {
+    pub(crate) fn of(service: Service, url: &ServiceUrl, options: &Options) -> Result<Self, Error> {
+        let own = match own_bearer(service, options)? {
             Some(own) => Some(own),
-            None => own_basic(url, options)?,
+            None => own_basic(service, url, options)?,
         };
         if let Some(own) = own {
             return Ok(own);
@@ -61,7 +61,7 @@ impl Login {
             Some("OAUTHBEARER") => bearer(&sasl.oauth).ok(),
             _ => sasl_password(options),
         };
-        Ok(match (of_brokers, reason_to_withhold(url, options)) {
+        Ok(match (of_brokers, reason_to_withhold(service, url, options)) {
             (None, _) => Self::None,
             (Some(_), Some(reason)) => Self::Withheld(reason),
             (Some(credentials), None) => Self::OfBrokers(credentials),
@@ -69,57 +69,73 @@ impl Login {
     }
 
     /// Returns advice for a server that has answered with status 401.
-    pub(crate) fn advice(&self) -> String {
-        const OWN: &str = "set basic.auth.user.info to USER:PASSWORD, or set bearer.auth.token";
+    pub(crate) fn advice(&self, service: Service) -> String {
+        let [user_info, token, basic_source, bearer_source] = [
+            "basic.auth.user.info",
+            "bearer.auth.token",
+            "basic.auth.credentials.source",
+            "bearer.auth.credentials.source",
+        ]
+        .map(|rest| service.property(rest));
+        let own = format!("set {user_info} to USER:PASSWORD, or set {token}");
         match self {
-            Self::None => OWN.to_owned(),
+            Self::None => own,
             Self::Own(_, property) => format!("check the login of {property}"),
-            Self::OfBrokers(_) => format!("the registry did not accept the login of the brokers; {OWN}"),
+            Self::OfBrokers(_) => {
+                format!("the {} did not accept the login of the brokers; {own}", service.noun())
+            }
             Self::Withheld(reason) => format!(
-                "{OWN}; the login of the brokers was not sent because {reason}, which \
-                basic.auth.credentials.source=SASL_INHERIT or bearer.auth.credentials.source=SASL_OAUTHBEARER_INHERIT overrides"
+                "{own}; the login of the brokers was not sent because {reason}, which \
+                {basic_source}=SASL_INHERIT or {bearer_source}=SASL_OAUTHBEARER_INHERIT overrides"
             ),
         }
     }
 }
 
-fn own_bearer_source(options: &Options) -> Option<BearerSource> {
-    let oauth = &options.registry.oauth;
+fn own_bearer_source(service: Service, options: &Options) -> Option<BearerSource> {
+    let oauth = &options.service(service).oauth;
     let implied = match (&oauth.token, &oauth.endpoint) {
         (Some(_), _) => Some(BearerSource::StaticToken),
         (None, Some(_)) => Some(BearerSource::Endpoint),
         (None, None) => None,
     };
-    options.registry.bearer_source.or(implied)
+    options.service(service).bearer_source.or(implied)
 }
 
-fn own_bearer(options: &Options) -> Result<Option<Login>, Error> {
-    let (Some(source), oauth) = (own_bearer_source(options), &options.registry.oauth) else {
+fn own_bearer(service: Service, options: &Options) -> Result<Option<Login>, Error> {
+    let (Some(source), oauth) = (own_bearer_source(service, options), &options.service(service).oauth) else {
         return Ok(None);
     };
     let required = |is_set: bool, wanted| {
-        if is_set { Ok(()) } else { Err(missing(wanted, "the login to the schema registry")) }
+        if is_set {
+            Ok(())
+        } else {
+            Err(missing(&service.property(wanted), &format!("the login to the {}", service.name())))
+        }
     };
     Ok(Some(match source {
         BearerSource::StaticToken => {
             required(oauth.token.is_some(), "bearer.auth.token")?;
-            Login::Own(bearer(oauth)?, "bearer.auth.token")
+            Login::Own(bearer(oauth)?, service.property("bearer.auth.token"))
         }
         BearerSource::Endpoint => {
             required(oauth.endpoint.is_some(), "bearer.auth.issuer.endpoint.url")?;
             let is_file = oauth.endpoint.as_ref().is_some_and(|url| url.starts_with("file:"));
             required(is_file || oauth.client_id.is_some(), "bearer.auth.client.id")?;
             required(is_file || oauth.client_secret.is_some(), "bearer.auth.client.secret")?;
-            let oauth = OauthOptions { token: None, endpoint_tls: tls_options(options), ..oauth.clone() };
-            Login::Own(bearer(&oauth)?, "bearer.auth.client.id")
+            let oauth =
+                OauthOptions { token: None, endpoint_tls: tls_options(service, options), ..oauth.clone() };
+            Login::Own(bearer(&oauth)?, service.property("bearer.auth.client.id"))
         }
-        BearerSource::SaslInherit => Login::Own(bearer(&inherited_oauth(options))?, "sasl.oauthbearer.*"),
+        BearerSource::SaslInherit => {
+            Login::Own(bearer(&inherited_oauth(service, options))?, "sasl.oauthbearer.*".to_owned())
+        }
     }))
 }
 
-/// Returns the OAuth settings of the brokers, with those that the registry has of its own.
-fn inherited_oauth(options: &Options) -> OauthOptions {
-    let (own, mut oauth) = (options.registry.oauth.clone(), options.security.sasl().oauth.clone());
+/// Returns the OAuth settings of the brokers, with those that the service has of its own.
+fn inherited_oauth(service: Service, options: &Options) -> OauthOptions {
+    let (own, mut oauth) = (options.service(service).oauth.clone(), options.security.sasl().oauth.clone());
     if own.endpoint.is_some() {
         (oauth.endpoint, oauth.token, oauth.command) = (own.endpoint, None, None);
         oauth.handler = LoginHandler::Kafka;
@@ -131,36 +147,44 @@ fn inherited_oauth(options: &Options) -> OauthOptions {
 }
 
 /// Returns the identity pool of Confluent Cloud. That of the brokers goes with their token.
-pub(crate) fn identity_pool<'a>(options: &'a Options, credentials: Option<&Credentials>) -> Option<&'a str> {
-    let has_own_token = own_bearer_source(options).is_some_and(|source| source != BearerSource::SaslInherit);
+pub(crate) fn identity_pool<'a>(
+    service: Service,
+    options: &'a Options,
+    credentials: Option<&Credentials>,
+) -> Option<&'a str> {
+    let has_own_token =
+        own_bearer_source(service, options).is_some_and(|source| source != BearerSource::SaslInherit);
     let is_inherited = matches!(credentials, Some(Credentials::Bearer(_))) && !has_own_token;
     let of_brokers =
         options.security.sasl().oauth.extensions.iter().rfind(|(name, _)| name == "identityPoolId");
     options
-        .registry
+        .service(service)
         .identity_pool
         .as_deref()
         .or(of_brokers.filter(|_| is_inherited).map(|(_, pool)| pool.as_str()))
 }
 
-fn own_basic(url: &RegistryUrl, options: &Options) -> Result<Option<Login>, Error> {
+fn own_basic(service: Service, url: &ServiceUrl, options: &Options) -> Result<Option<Login>, Error> {
     let of_url = url.login.as_ref().map(|login| {
         let login = percent_decode_str(login.expose()).decode_utf8_lossy();
         let login = if login.contains(':') { login.into_owned() } else { format!("{login}:") };
-        Login::Own(Credentials::Basic(Secret::new(login)), "schema.registry.url")
+        Login::Own(Credentials::Basic(Secret::new(login)), service.url_property().to_owned())
     });
-    let user_info = options.registry.user_info.clone();
-    let of_property = user_info.map(|login| Login::Own(Credentials::Basic(login), "basic.auth.user.info"));
-    Ok(match options.registry.basic_source {
+    let user_info = options.service(service).user_info.clone();
+    let user_info_property = service.property("basic.auth.user.info");
+    let of_property =
+        user_info.map(|login| Login::Own(Credentials::Basic(login), user_info_property.clone()));
+    let source = |value: &str| format!("{}={value}", service.property("basic.auth.credentials.source"));
+
+    Ok(match options.service(service).basic_source {
         None | Some(BasicSource::Url) => of_url.or(of_property),
-        Some(BasicSource::UserInfo) => Some(
-            of_property
-                .ok_or_else(|| missing("basic.auth.user.info", "basic.auth.credentials.source=USER_INFO"))?,
-        ),
+        Some(BasicSource::UserInfo) => {
+            Some(of_property.ok_or_else(|| missing(&user_info_property, &source("USER_INFO")))?)
+        }
         Some(BasicSource::SaslInherit) => {
-            let wanted =
-                || missing("the SASL user or password", "basic.auth.credentials.source=SASL_INHERIT");
-            Some(Login::Own(sasl_password(options).ok_or_else(wanted)?, "sasl.username and sasl.password"))
+            let password = sasl_password(options)
+                .ok_or_else(|| missing("the SASL user or password", &source("SASL_INHERIT")))?;
+            Some(Login::Own(password, "sasl.username and sasl.password".to_owned()))
         }
     })
 }
@@ -171,7 +195,7 @@ fn sasl_password(options: &Options) -> Option<Credentials> {
     Some(Credentials::Basic(Secret::new(format!("{user}:{}", password.expose()))))
 }
 
-fn reason_to_withhold(url: &RegistryUrl, options: &Options) -> Option<&'static str> {
+fn reason_to_withhold(service: Service, url: &ServiceUrl, options: &Options) -> Option<String> {
     let is_loopback =
         |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
     let address = address_of(&url.uri);
@@ -181,23 +205,25 @@ fn reason_to_withhold(url: &RegistryUrl, options: &Options) -> Option<&'static s
     let target = options.tunnel.target(&address);
     let is_local = is_loopback(&target.host)
         && options.tunnel.proxy_for(&target).is_none()
-        && options.registry.proxy_host.is_none();
-    let tls = tls_options(options);
-    if !options.registry.is_of_cluster && !options.bootstrap.iter().any(|broker| is_same_host(&broker.host)) {
-        Some("the registry is not configured together with them")
+        && options.service(service).proxy_host.is_none();
+    let tls = tls_options(service, options);
+    if !options.service(service).is_of_cluster
+        && !options.bootstrap.iter().any(|broker| is_same_host(&broker.host))
+    {
+        Some(format!("the {} is not configured together with them", service.noun()))
     } else if is_local {
         None
     } else if !url.is_tls() {
-        Some("the connection is not encrypted")
+        Some("the connection is not encrypted".to_owned())
     } else {
         (!tls.verify_certificate || !tls.verify_host)
-            .then_some("the certificate of the registry is not verified")
+            .then(|| format!("the certificate of the {} is not verified", service.noun()))
     }
 }
 
-/// Returns the TLS settings of the brokers, with the stores that the registry has of its own.
-pub(crate) fn tls_options(options: &Options) -> TlsOptions {
-    let (own, mut tls) = (options.registry.tls.clone(), options.security.tls().clone());
+/// Returns the TLS settings of the brokers, with the stores that the service has of its own.
+pub(crate) fn tls_options(service: Service, options: &Options) -> TlsOptions {
+    let (own, mut tls) = (options.service(service).tls.clone(), options.security.tls().clone());
     match own.trust {
         Some(trust) => {
             (tls.trust, tls.trust_password) = (Some(trust), own.trust_password);
@@ -210,7 +236,7 @@ pub(crate) fn tls_options(options: &Options) -> TlsOptions {
         (tls.key, tls.certificate) = (own.key, own.certificate);
         (tls.key_store_password, tls.key_password) = (own.key_store_password, own.key_password);
     }
-    tls.verify_host = options.registry.verify_host.unwrap_or(tls.verify_host);
+    tls.verify_host = options.service(service).verify_host.unwrap_or(tls.verify_host);
     tls
 }
 
@@ -228,11 +254,11 @@ mod tests {
             options.set_property(key, value).unwrap();
         }
         options.registry.is_of_cluster = is_of_cluster;
-        match Login::of(&options.registry.urls[0], &options) {
+        match Login::of(Service::Registry, &options.registry.urls[0], &options) {
             Ok(Login::Own(Credentials::Basic(login), _)) => login.expose().to_owned(),
-            Ok(Login::Own(Credentials::Bearer(_), property)) => property.to_owned(),
+            Ok(Login::Own(Credentials::Bearer(_), property)) => property,
             Ok(Login::OfBrokers(_)) => "on demand".to_owned(),
-            Ok(Login::Withheld(reason)) => reason.to_owned(),
+            Ok(Login::Withheld(reason)) => reason,
             Ok(Login::None) => "none".to_owned(),
             Err(error) => error.to_string(),
         }

@@ -1,27 +1,32 @@
-//! Properties of the schema registry: the option that names it, and their precedence.
+//! Properties of the schema registry and of Kafka Connect: the options that name them, and their precedence.
 
 use kr_client::Options;
-use kr_client::options::registry::{self, URL};
+use kr_client::options::service::Service;
 
 use super::client_options::set_property;
 use super::{Config, Property, SecretResolver, SourcedValue, ValueSource, dev_login, secrets};
 use crate::args::GlobalArgs;
 use crate::error::CliError;
 
-const FLAG: &str = "--schema-registry-url";
+/// Returns the properties that `--schema-registry-url` and `--connect-url` set. They are validated here, so that
+/// `kr context add` stores no invalid value.
+pub(super) fn properties_of_options(global: &GlobalArgs) -> Result<Vec<Property>, CliError> {
+    let mut properties = Vec::new();
+    for (flag, service, value) in global.service_options() {
+        let key = service.url_property();
+        if secrets::is_literal(key, value) {
+            let message = format!("{flag}: every user of this machine can read secrets on the command line");
+            let login = service.property("basic.auth.user.info");
+            return Err(CliError::usage(message)
+                .hint(format!("put USER:PASSWORD into a variable, and use -X {login}=env:NAME")));
+        }
 
-/// Returns the property that `--schema-registry-url` sets. It is validated here, so that `kr context add` stores no
-/// invalid value.
-pub(super) fn property_of_option(global: &GlobalArgs) -> Result<Option<Property>, CliError> {
-    let Some(value) = global.schema_registry_url.clone() else { return Ok(None) };
-    if secrets::is_literal(URL, &value) {
-        let message = format!("{FLAG}: every user of this machine can read secrets on the command line");
-        return Err(CliError::usage(message)
-            .hint("put USER:PASSWORD into a variable, and use -X basic.auth.user.info=env:NAME"));
+        let checked = Options::default().set_property(key, value);
+        checked.map_err(|error| CliError::usage(error.to_string()).hint(format!("set by {flag}")))?;
+        let value = SourcedValue { value: value.clone(), source: ValueSource::Flag(flag) };
+        properties.push(Property { key: key.to_owned(), value });
     }
-    let checked = Options::default().set_property(URL, &value);
-    checked.map_err(|error| CliError::usage(error.to_string()).hint(format!("set by {FLAG}")))?;
-    Ok(Some(Property { key: URL.to_owned(), value: SourcedValue { value, source: ValueSource::Flag(FLAG) } }))
+    Ok(properties)
 }
 
 fn is_of_context(source: &ValueSource) -> bool {
@@ -29,55 +34,56 @@ fn is_of_context(source: &ValueSource) -> bool {
 }
 
 /// Returns true if a property alone is enough to select a login.
-fn selects_login(key: &str) -> bool {
+fn selects_login(service: Service, key: &str) -> bool {
     let endings = [".credentials.source", ".user.info", ".auth.token", ".issuer.endpoint.url"];
-    registry::is_login_property(key) && endings.iter().any(|ending| key.ends_with(ending))
+    service.has_login_property(key) && endings.iter().any(|ending| key.ends_with(ending))
 }
 
 impl Config {
-    fn registry_urls(&self) -> impl Iterator<Item = &SourcedValue<String>> {
-        self.properties().filter(|(key, _)| *key == URL).map(|(_, value)| value)
+    fn service_urls(&self, service: Service) -> impl Iterator<Item = &SourcedValue<String>> {
+        self.properties().filter(move |(key, _)| *key == service.url_property()).map(|(_, value)| value)
     }
 
-    /// Returns the unresolved URLs of the registry. As for brokers, the context of `-c` takes precedence over the
-    /// environment, whose registry may belong to another cluster.
-    pub fn registry_url(&self) -> Option<&SourcedValue<String>> {
+    /// Returns the unresolved URLs of a service. As for brokers, the context of `-c` takes precedence over the
+    /// environment, whose service may belong to another cluster.
+    pub fn service_url(&self, service: Service) -> Option<&SourcedValue<String>> {
         let is_chosen = self.context.as_ref().is_some_and(|context| context.source.is_of_command_line())
-            && self.registry_urls().any(|url| is_of_context(&url.source));
+            && self.service_urls(service).any(|url| is_of_context(&url.source));
         let applies =
             |url: &&SourcedValue<String>| !is_chosen || !matches!(url.source, ValueSource::Variable(_));
-        self.registry_urls().filter(applies).last().filter(|url| !url.value.trim().is_empty())
+        self.service_urls(service).filter(applies).last().filter(|url| !url.value.trim().is_empty())
     }
 
     /// Returns true if a schema registry is configured.
     pub fn has_registry(&self) -> bool {
-        self.registry_url().is_some()
+        self.service_url(Service::Registry).is_some()
     }
 
-    /// Adds the settings of the registry to the options of a client, with secrets resolved. Returns warnings.
-    pub fn add_registry(
+    /// Adds the settings of a service to the options of a client, with secrets resolved. Returns warnings.
+    pub fn add_service(
         &self,
+        service: Service,
         options: &mut Options,
         lookup: &mut SecretResolver<'_>,
     ) -> Result<Vec<String>, CliError> {
-        let Some(url) = self.registry_url() else { return Ok(Vec::new()) };
-        // The login that is stored with one registry must not go to another.
+        let Some(url) = self.service_url(service) else { return Ok(Vec::new()) };
+        // The login that is stored with one server must not go to another.
         let is_replaced = |source: &ValueSource| {
-            self.registry_urls().any(|other| other.source == *source && other.value != url.value)
+            self.service_urls(service).any(|other| other.source == *source && other.value != url.value)
                 && (is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned()))
         };
         // A user and password replace the token of a source with lower precedence, and the other way round.
         let gives_login =
-            |property: &Property| selects_login(&property.key) && !property.key.ends_with(".source");
+            |property: &Property| selects_login(service, &property.key) && !property.key.ends_with(".source");
         let given = self.properties.iter().rposition(gives_login);
         let is_overridden = |index: usize, source: &ValueSource| {
             given.is_some_and(|given| index < given && self.properties[given].value.source != *source)
         };
         let applies = |(index, Property { key, value }): &(usize, &Property)| match key.as_str() {
-            URL => std::ptr::eq(value, url),
-            key if selects_login(key) && is_overridden(*index, &value.source) => false,
-            key if registry::is_login_property(key) => !is_replaced(&value.source),
-            key => registry::is_property(key),
+            key if key == service.url_property() => std::ptr::eq(value, url),
+            key if selects_login(service, key) && is_overridden(*index, &value.source) => false,
+            key if service.has_login_property(key) => !is_replaced(&value.source),
+            key => Service::of_property(key) == Some(service),
         };
         let (providers, mut warnings) = (self.providers(), Vec::new());
         for (_, property) in self.properties.iter().enumerate().filter(applies) {
@@ -86,14 +92,16 @@ impl Config {
             let warning = warning.map_err(|error| error.hint(format!("set by {source}")))?;
             warnings.extend(warning.map(|warning| format!("{warning}, set by {source}")));
         }
-        options.registry.is_of_cluster = url.source == self.bootstrap.source || is_of_context(&url.source);
+        options.service_mut(service).is_of_cluster =
+            url.source == self.bootstrap.source || is_of_context(&url.source);
         Ok(warnings)
     }
 
-    /// Returns the configuration for a command that needs only the registry, so that brokers may be missing.
+    /// Returns the configuration for a command that needs only a service, so that brokers may be missing.
     pub fn without_need_of_brokers(&self) -> Self {
         let mut config = self.clone();
-        let is_given = self.registry_url().is_some_and(|url| url.source.is_of_command_line());
+        let mut urls = Service::ALL.into_iter().filter_map(|service| self.service_url(service));
+        let is_given = urls.any(|url| url.source.is_of_command_line());
         if is_given && config.unusable.take().is_some() {
             config.bootstrap.value = vec![super::DEFAULT_BOOTSTRAP.to_owned()];
         }
@@ -119,7 +127,11 @@ mod tests {
             Config::load(&GlobalArgs { config, context, ..GlobalArgs::default() }, &environment).unwrap();
         let mut options = Options::default();
         config
-            .add_registry(&mut options, &mut SecretResolver { environment: &environment, io: None })
+            .add_service(
+                Service::Registry,
+                &mut options,
+                &mut SecretResolver { environment: &environment, io: None },
+            )
             .unwrap();
         (options.registry.urls[0].to_string(), options.registry.oauth.token.is_some())
     }

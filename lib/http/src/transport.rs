@@ -1,4 +1,4 @@
-//! Sends a request to the servers of a registry: safety rules, login and retries.
+//! Sends a request to the servers of a service: safety rules, login and retries.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
@@ -11,125 +11,54 @@ use kr_client::Options;
 use kr_client::connection::http::{HttpConnection, address_of};
 use kr_client::connection::{Tls, Token};
 use kr_client::options::Address;
-use kr_client::options::registry::RegistryUrl;
-use kr_client::safety::Operation;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use serde::Serialize;
+use kr_client::options::service::ServiceUrl;
+use kr_client::safety::Guard;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::api::MEDIA_TYPE;
-use crate::apicurio;
+use crate::api::Api;
+use crate::call::Call;
 use crate::connections::IdleConnections;
 use crate::error::{Error, ErrorKind};
-use crate::failure::{CHECK_URL, combined, rejection, shortened, timed_out, without_response};
+use crate::failure::{check_url, combined, rejection, shortened, timed_out, without_response};
 use crate::login::{Credentials, Login, identity_pool, tls_options};
-
-/// Maximum size of a response. A list of all schemas is the largest.
-const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 /// Pauses before further rounds over all servers, in milliseconds.
 const PAUSES_MS: [u64; 3] = [100, 200, 400];
 
+/// Pause before each later round while a server is busy.
+const BUSY_PAUSE: Duration = Duration::from_secs(1);
+
 /// Longest time for a call, so that its end can be represented.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 86_400);
 
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
-
-/// Encodes a subject as a segment of a path, or as the value of a parameter.
-pub(crate) fn segment(subject: &str) -> String {
-    let is_dots = subject.bytes().all(|byte| byte == b'.');
-    utf8_percent_encode(subject, if is_dots { NON_ALPHANUMERIC } else { ESCAPED }).to_string()
-}
-
-/// Request to any server of the registry.
-pub(crate) struct Call {
-    method: Method,
-    /// Path below the URL of the registry, with parameters.
-    path: String,
-    body: Bytes,
-    /// True if the path belongs to another API of Apicurio.
-    is_below_root: bool,
-    /// False if each server gets only one attempt.
-    is_retried: bool,
-    /// Index of the only server to ask.
-    server: Option<usize>,
-}
-
-impl Call {
-    pub(crate) fn get(path: String) -> Self {
-        Self {
-            method: Method::GET,
-            path,
-            body: Bytes::new(),
-            is_below_root: false,
-            is_retried: true,
-            server: None,
-        }
-    }
-
-    pub(crate) fn delete(path: String) -> Self {
-        Self { method: Method::DELETE, ..Self::get(path) }
-    }
-
-    pub(crate) fn with_body(method: Method, path: String, body: &impl Serialize) -> Self {
-        Self {
-            method,
-            body: serde_json::to_vec(body).expect("bodies have only string keys").into(),
-            ..Self::get(path)
-        }
-    }
-
-    pub(crate) fn below_root(self) -> Self {
-        Self { is_below_root: true, ..self }
-    }
-
-    pub(crate) fn once(self) -> Self {
-        Self { is_retried: false, ..self }
-    }
-
-    pub(crate) fn once_at(self, server: usize) -> Self {
-        Self { server: Some(server), ..self.once() }
-    }
-
-    /// Returns the change that the request makes. It follows from the request itself, so that no caller can omit it.
-    fn operation(&self) -> Option<Operation> {
-        let segments: Vec<&str> =
-            self.path.split('?').next().unwrap_or_default().split('/').skip(1).collect();
-        match (self.method.as_str(), segments.as_slice()) {
-            ("GET", _) | ("POST", ["subjects", _] | ["compatibility", ..]) => None,
-            (_, ["config", ..]) => Some(Operation::SCHEMA_COMPATIBILITY),
-            ("POST", _) | (_, ["mode", ..]) => Some(Operation::SCHEMA_REGISTER),
-            _ => Some(Operation::SCHEMA_DELETE),
-        }
-    }
-}
-
 /// Time limit of a call with all its requests.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct TimeLimit {
+pub struct TimeLimit {
     end: Instant,
     total: Duration,
 }
 
 impl TimeLimit {
-    fn left(self) -> Duration {
+    /// Returns the time until the limit.
+    pub fn left(self) -> Duration {
         self.end.saturating_duration_since(Instant::now())
     }
 }
 
 #[derive(Debug)]
 struct Server {
-    url: RegistryUrl,
+    url: ServiceUrl,
     login: Login,
     has_demanded_login: AtomicBool,
     idle: IdleConnections,
 }
 
-/// Servers of one registry with their settings.
+/// Servers of one service with their settings.
 #[derive(Debug)]
-pub(crate) struct Transport {
-    pub options: Options,
+pub struct Transport {
+    api: &'static Api,
+    options: Options,
     servers: Vec<Server>,
     /// Index of the server that has answered last.
     preferred: AtomicUsize,
@@ -138,29 +67,47 @@ pub(crate) struct Transport {
     token: tokio::sync::Mutex<Option<Token>>,
 }
 
+/// Result of the test of one server.
+#[derive(Clone, Debug)]
+pub struct ServerProbe {
+    /// URL without its login.
+    pub url: String,
+    /// Duration of the test.
+    pub took: Duration,
+    /// Description of the success, or the error.
+    pub outcome: Result<String, Error>,
+}
+
 impl Transport {
-    pub(crate) fn new(options: &Options) -> Result<Self, Error> {
-        let urls = &options.registry.urls;
-        let server = |url: &RegistryUrl| {
+    /// Prepares the logins and TLS for the servers that the options name. It does not connect.
+    pub fn new(api: &'static Api, options: &Options) -> Result<Self, Error> {
+        let service = api.service;
+        let own = options.service(service);
+        let urls = &own.urls;
+        let server = |url: &ServiceUrl| {
             Ok(Server {
                 url: url.clone(),
-                login: Login::of(url, options)?,
+                login: Login::of(service, url, options)?,
                 has_demanded_login: AtomicBool::new(false),
                 idle: IdleConnections::default(),
             })
         };
-        let tls =
-            urls.iter().any(RegistryUrl::is_tls).then(|| Tls::prepare(&tls_options(options))).transpose();
-        let proxy = match (options.registry.proxy_host.clone(), options.registry.proxy_port) {
+        let tls = urls
+            .iter()
+            .any(ServiceUrl::is_tls)
+            .then(|| Tls::prepare(&tls_options(service, options)))
+            .transpose();
+        let proxy = match (own.proxy_host.clone(), own.proxy_port) {
             (Some(host), Some(port)) => Some(Address { host, port }),
             (None, None) => None,
             _ => {
-                let message =
-                    "an HTTP proxy needs both schema.registry.proxy.host and schema.registry.proxy.port";
+                let [host, port] = ["proxy.host", "proxy.port"].map(|rest| service.property(rest));
+                let message = format!("an HTTP proxy needs both {host} and {port}");
                 return Err(Error::new(ErrorKind::Config, message));
             }
         };
         Ok(Self {
+            api,
             proxy,
             options: options.clone(),
             servers: urls.iter().map(server).collect::<Result<_, Error>>()?,
@@ -170,20 +117,48 @@ impl Transport {
         })
     }
 
+    /// Returns the URLs without their logins.
+    pub fn urls(&self) -> Vec<String> {
+        self.servers.iter().map(|server| server.url.to_string()).collect()
+    }
+
+    /// Returns the safety rules that all changes must pass.
+    pub fn guard(&self) -> &Guard {
+        &self.options.guard
+    }
+
+    /// Sends a request to each server, without retries. `describe` says what a response shows.
+    pub async fn probe<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        action: &str,
+        describe: impl Fn(T) -> String,
+    ) -> Vec<ServerProbe> {
+        let mut probes = Vec::new();
+        for (index, url) in self.urls().into_iter().enumerate() {
+            let began = Instant::now();
+            let answer =
+                self.call(Call::get(path.to_owned()).once_at(index), action, self.time_limit()).await;
+            let outcome = answer.map(|answer| format!("{} {}", describe(answer), self.describe_login(index)));
+            probes.push(ServerProbe { url, took: began.elapsed(), outcome });
+        }
+        probes
+    }
+
     /// Returns the time limit of a call that starts now.
-    pub(crate) fn time_limit(&self) -> TimeLimit {
+    pub fn time_limit(&self) -> TimeLimit {
         self.time_limit_within(MAX_TIMEOUT)
     }
 
     /// Returns the time limit of a call that starts now, and may take at most this long unless the user has set a long
     /// timeout.
-    pub(crate) fn time_limit_within(&self, longest: Duration) -> TimeLimit {
+    pub fn time_limit_within(&self, longest: Duration) -> TimeLimit {
         let total = self.options.timeout.min(self.options.lengthened(longest));
         TimeLimit { end: Instant::now() + self.options.deadline.limit(total), total }
     }
 
     /// Names the login that a server gets, such as `without a login`.
-    pub(crate) fn describe_login(&self, index: usize) -> String {
+    fn describe_login(&self, index: usize) -> String {
         let server = &self.servers[index];
         match &server.login {
             Login::Own(_, property) => format!("with the login of {property}"),
@@ -194,25 +169,27 @@ impl Transport {
         }
     }
 
-    /// Sends a request and parses the response. `action` completes "cannot" in errors.
-    pub(crate) async fn call<T: DeserializeOwned>(
+    /// Sends a request and parses the response, which is null without content. `action` completes "cannot" in errors.
+    pub async fn call<T: DeserializeOwned>(
         &self,
         call: Call,
         action: &str,
         limit: TimeLimit,
     ) -> Result<T, Error> {
         let (url, body) = Box::pin(self.send(&call, limit)).await.map_err(|error| error.during(action))?;
-        serde_json::from_slice(&body).map_err(|error| {
+        let is_void = body.is_empty() && call.method != Method::GET;
+        serde_json::from_slice(if is_void { b"null" } else { &body }).map_err(|error| {
+            let service = self.api.service;
             let why =
                 if error.is_data() { shortened(&error.to_string()) } else { "it is not JSON".to_owned() };
-            let message = format!("the response of {url} is not that of a schema registry: {why}");
-            let error = Error::new(ErrorKind::InvalidResponse, message).with_hint(CHECK_URL);
+            let message = format!("the response of {url} is not that of a {}: {why}", service.name());
+            let error = Error::new(ErrorKind::InvalidResponse, message).with_hint(check_url(service));
             error.with_unknown_outcome().during(action)
         })
     }
 
-    async fn send(&self, call: &Call, limit: TimeLimit) -> Result<(&RegistryUrl, Bytes), Error> {
-        if let Some(operation) = call.operation() {
+    async fn send(&self, call: &Call, limit: TimeLimit) -> Result<(&ServiceUrl, Bytes), Error> {
+        if let Some(operation) = (self.api.operation)(call) {
             let admitted = self.options.guard.check(operation);
             admitted.map_err(|refusal| Error::new(ErrorKind::Refused, refusal.to_string()))?;
         }
@@ -234,7 +211,11 @@ impl Transport {
                 let server = &self.servers[index];
                 let outcome = timeout(wait, self.attempt(server, call)).await.unwrap_or_else(|_| {
                     waited[index] += wait;
-                    Err(timed_out(&server.url, if count == 1 { limit.total } else { waited[index] }))
+                    Err(timed_out(
+                        self.api.service,
+                        &server.url,
+                        if count == 1 { limit.total } else { waited[index] },
+                    ))
                 });
                 match outcome {
                     // A second deletion would report that there is nothing to delete.
@@ -251,11 +232,12 @@ impl Transport {
                 }
             }
             may_have_been_done |= failures.iter().any(|error| error.may_have_been_done);
-            match pauses.next().filter(|_| call.is_retried) {
+            let is_busy = failures.iter().any(|error| error.kind == ErrorKind::Busy);
+            match pauses.next().or(is_busy.then_some(BUSY_PAUSE)).filter(|_| call.is_retried) {
                 Some(pause) if limit.left() > 2 * pause && failures.iter().any(Error::is_temporary) => {
                     sleep(pause).await
                 }
-                _ => return Err(Error { may_have_been_done, ..combined(failures) }),
+                _ => return Err(Error { may_have_been_done, ..combined(self.api.service, failures) }),
             }
         }
     }
@@ -278,11 +260,11 @@ impl Transport {
         if response.status().is_success() {
             Ok(response.into_body())
         } else {
-            Err(rejection(&server.url, &server.login, &response))
+            Err(rejection(self.api, &server.url, &server.login, &response))
         }
     }
 
-    /// Sends a request, unless the registry has rejected its password before.
+    /// Sends a request, unless the server has rejected its password before.
     async fn exchange_unless_rejected(
         &self,
         server: &Server,
@@ -295,12 +277,13 @@ impl Transport {
         let url = server.url.to_string();
         // The other APIs of Apicurio may have other users.
         let history = self.options.logins.of((&url, call.is_below_root, login.expose()));
-        let rejected =
-            |reason| Error::new(ErrorKind::NotAuthenticated, reason).with_hint(server.login.advice());
+        let rejected = |reason| {
+            Error::new(ErrorKind::NotAuthenticated, reason).with_hint(server.login.advice(self.api.service))
+        };
         history.check(&url).map_err(rejected)?;
         let response = self.exchange(server, call, credentials).await?;
         if response.status() == StatusCode::UNAUTHORIZED {
-            history.record_rejection(&url, &rejection(&server.url, &server.login, &response));
+            history.record_rejection(&url, &rejection(self.api, &server.url, &server.login, &response));
         } else if response.status().is_success() {
             history.record_success(&url);
         }
@@ -322,35 +305,41 @@ impl Transport {
             response
         };
         // The server may just have closed an idle connection. That would leave the outcome of a change unknown.
-        if call.operation().is_none()
+        if (self.api.operation)(call).is_none()
             && let Some(connection) = idle.take()
-            && let Ok(sent) = connection.send(request.clone(), tls, MAX_RESPONSE_BYTES).await
+            && let Ok(sent) = connection.send(request.clone(), tls, self.api.response_max_bytes).await
         {
             return Ok(keep(sent));
         }
-        let (address, failed) = (address_of(&url.uri), |error| without_response(url, error));
+        let (address, failed) =
+            (address_of(&url.uri), |error| without_response(self.api.service, url, error));
         let opened = HttpConnection::open(&address, tls, &self.options.tunnel, self.proxy.as_ref()).await;
-        opened.map_err(failed)?.send(request, tls, MAX_RESPONSE_BYTES).await.map(keep).map_err(failed)
+        opened
+            .map_err(failed)?
+            .send(request, tls, self.api.response_max_bytes)
+            .await
+            .map(keep)
+            .map_err(failed)
     }
 
     async fn request(
         &self,
-        url: &RegistryUrl,
+        url: &ServiceUrl,
         call: &Call,
         credentials: Option<&Credentials>,
     ) -> Result<Request<Bytes>, Error> {
         let url = url.to_string();
-        let url = apicurio::root_of(&url).filter(|_| call.is_below_root).unwrap_or(&url);
+        let url = (self.api.root_of)(&url).filter(|_| call.is_below_root).unwrap_or(&url);
         let mut request = Request::builder()
             .method(call.method.clone())
             .uri(format!("{url}{}", call.path))
-            .header(ACCEPT, format!("{MEDIA_TYPE}, application/json"))
+            .header(ACCEPT, format!("{}, application/json", self.api.media_type))
             .header(USER_AGENT, user_agent(&self.options.client_id));
-        let registry = &self.options.registry;
+        let service = self.api.service;
         for (name, value) in [
-            (CONTENT_TYPE.as_str(), (!call.body.is_empty()).then_some(MEDIA_TYPE)),
-            ("target-sr-cluster", registry.logical_cluster.as_deref()),
-            ("confluent-identity-pool-id", identity_pool(&self.options, credentials)),
+            (CONTENT_TYPE.as_str(), (!call.body.is_empty()).then_some(self.api.media_type)),
+            ("target-sr-cluster", self.options.service(service).logical_cluster.as_deref()),
+            ("confluent-identity-pool-id", identity_pool(service, &self.options, credentials)),
         ] {
             request = value.into_iter().fold(request, |request, value| request.header(name, value));
         }
@@ -391,30 +380,4 @@ fn user_agent(client_id: &str) -> String {
     let own = concat!("kr/", env!("CARGO_PKG_VERSION"));
     let is_token = client_id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     if is_token && !["", "kr"].contains(&client_id) { format!("{client_id} {own}") } else { own.to_owned() }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_reads_lookups_and_checks_are_no_changes() {
-        let subject = segment("a/versions");
-        for (method, path, operation) in [
-            (Method::GET, "/config".to_owned(), None),
-            (Method::POST, format!("/subjects/{subject}?deleted=true"), None),
-            (Method::POST, format!("/compatibility/subjects/{subject}/versions"), None),
-            (Method::POST, format!("/subjects/{subject}/versions"), Some(Operation::SCHEMA_REGISTER)),
-            (Method::DELETE, format!("/subjects/{subject}"), Some(Operation::SCHEMA_DELETE)),
-            (Method::DELETE, format!("/config/{subject}"), Some(Operation::SCHEMA_COMPATIBILITY)),
-            (Method::PUT, "/config".to_owned(), Some(Operation::SCHEMA_COMPATIBILITY)),
-        ] {
-            assert_eq!(Call::with_body(method, path.clone(), &()).operation(), operation, "{path}");
-        }
-    }
-
-    #[test]
-    fn subjects_stay_one_segment() {
-        assert_eq!([":.c:a/b ?.proto", ".."].map(segment), ["%3A.c%3Aa%2Fb%20%3F.proto", "%2E%2E"]);
-    }
 }

@@ -1,4 +1,4 @@
-//! Settings of a schema registry as defined by the properties. The crate `kr-registry` uses them.
+//! Settings of the REST services beside a cluster, as defined by the properties. The crate `kr-http` uses them.
 
 use std::fmt;
 
@@ -7,25 +7,59 @@ use hyper::Uri;
 use super::Secret;
 use super::security::{OauthOptions, TlsOptions};
 
-/// Property with the URLs of the registry.
-pub const URL: &str = "schema.registry.url";
-
-/// Returns true if a property belongs to the schema registry.
-pub fn is_property(name: &str) -> bool {
-    ["schema.registry.", "basic.auth.", "bearer.auth."].iter().any(|prefix| name.starts_with(prefix))
+/// REST service beside a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Service {
+    /// Schema registry.
+    Registry,
+    /// Workers of Kafka Connect.
+    Connect,
 }
 
-/// Returns true if a property defines the login to the schema registry.
-pub fn is_login_property(name: &str) -> bool {
-    is_property(name) && name.contains(".auth.")
+impl Service {
+    /// All services.
+    pub const ALL: [Self; 2] = [Self::Registry, Self::Connect];
+
+    /// Returns the property with the URLs.
+    pub const fn url_property(self) -> &'static str {
+        match self {
+            Self::Registry => "schema.registry.url",
+            Self::Connect => "connect.url",
+        }
+    }
+
+    /// Returns the whole name of a property such as `ssl.truststore.location` or `basic.auth.user.info`.
+    pub fn property(self, rest: &str) -> String {
+        match self {
+            Self::Registry if rest.contains(".auth.") => rest.to_owned(),
+            Self::Registry => format!("schema.registry.{rest}"),
+            Self::Connect => format!("connect.{rest}"),
+        }
+    }
+
+    /// Returns the name of one of its servers, without an article.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Registry => "schema registry",
+            Self::Connect => "Connect worker",
+        }
+    }
+
+    /// Returns the short form of that name.
+    pub fn noun(self) -> &'static str {
+        match self {
+            Self::Registry => "registry",
+            Self::Connect => "worker",
+        }
+    }
 }
 
-/// Properties of the schema registry.
+/// Properties of a service. Their names are those of the schema registry; [`Service::property`] has the others.
 #[derive(Clone, Debug, Default)]
-pub struct RegistryOptions {
-    /// `schema.registry.url`: servers of one registry. Empty if there is none.
-    pub urls: Vec<RegistryUrl>,
-    /// True if the URLs were configured together with the brokers, so that the registry may get their login.
+pub struct ServiceOptions {
+    /// `schema.registry.url`: servers of the service. Empty if there is none.
+    pub urls: Vec<ServiceUrl>,
+    /// True if the URLs were configured together with the brokers, so that the service may get their login.
     pub is_of_cluster: bool,
     /// `basic.auth.credentials.source`.
     pub basic_source: Option<BasicSource>,
@@ -71,21 +105,21 @@ pub enum BearerSource {
     SaslInherit,
 }
 
-/// URL of one server of a registry. It is displayed without its login.
+/// URL of one server of a service. It is displayed without its login.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RegistryUrl {
+pub struct ServiceUrl {
     /// Scheme, host, port and path, without the login.
     pub uri: Uri,
     /// `USER:PASSWORD` as written in the URL, with percent-encoding.
     pub login: Option<Secret>,
 }
 
-impl RegistryUrl {
+impl ServiceUrl {
     /// Parses `http[s]://[USER:PASSWORD@]HOST[:PORT][/PATH]`.
     pub fn parse(text: &str) -> Option<Self> {
         let (scheme, rest) = text.trim().split_once("://")?;
         let scheme = ["http", "https"].into_iter().find(|known| known.eq_ignore_ascii_case(scheme))?;
-        // Generated passwords often contain `/`, and paths of registries never contain `@`.
+        // Generated passwords often contain `/`, and paths of services never contain `@`.
         let (login, rest) = match rest.rsplit_once('@') {
             Some((login, rest)) => (Some(Secret::new(login)), rest),
             None => (None, rest),
@@ -102,7 +136,7 @@ impl RegistryUrl {
     }
 }
 
-impl fmt::Display for RegistryUrl {
+impl fmt::Display for ServiceUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.uri.to_string().trim_end_matches('/'))
     }
@@ -119,13 +153,13 @@ mod tests {
             (" HTTPS://r/apis/ccompat/v7/", "https://r/apis/ccompat/v7", None),
             ("https://u:a/b@c@[::1]:8081", "https://[::1]:8081", Some("u:a/b@c")),
         ] {
-            let url = RegistryUrl::parse(text).unwrap();
+            let url = ServiceUrl::parse(text).unwrap();
             assert_eq!((url.to_string().as_str(), url.login.as_ref().map(Secret::expose)), (shown, login));
         }
         for text in
             ["r:8081", "ftp://r", "http://", "http://r:x", "http://r:99999", "http://r/?a=b", "http://a b"]
         {
-            assert_eq!(RegistryUrl::parse(text), None, "{text}");
+            assert_eq!(ServiceUrl::parse(text), None, "{text}");
         }
     }
 }

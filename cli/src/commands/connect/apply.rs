@@ -1,0 +1,96 @@
+//! `kr connect apply`: creates or updates connectors from files. Nothing is changed unless all of them are valid.
+
+use kr_connect::Connect;
+use kr_connect::file::{self, Definition};
+use kr_ops::connectors::ConnectorAction;
+
+use super::outcome::{Plan, WaitingChangeArgs};
+use super::row::parse_name;
+use crate::commands::prelude::*;
+use crate::input::read_properties;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr connect apply orders-sink.json --dry-run
+  kr connect apply file-source.properties file-sink.properties
+  kr connect apply config.json --name orders-sink";
+
+/// Arguments of `kr connect apply`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ApplyArgs {
+    /// JSON or properties files of connectors; - is standard input
+    #[arg(value_name = "FILE", required = true)]
+    files: Vec<String>,
+    /// Name of the connector, instead of the one in the file
+    #[arg(long, value_name = "CONNECTOR", value_parser = parse_name)]
+    name: Option<String>,
+    #[command(flatten)]
+    change: WaitingChangeArgs,
+}
+
+/// Runs `kr connect apply`.
+pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let definitions = read_files(args, context)?;
+    let connect = context.required_connect().await?;
+
+    let mut plan = Plan::default();
+    for definition in definitions {
+        add_to_plan(&connect, definition, &mut plan).await?;
+    }
+    plan.make_and_wait(&connect, &args.change, context).await
+}
+
+fn read_files(args: &ApplyArgs, context: &mut Context) -> Result<Vec<Definition>, CliError> {
+    let mut definitions: Vec<Definition> = Vec::new();
+    for path in &args.files {
+        let unusable = |reason: String| CliError::usage(format!("cannot use {path}: {reason}"));
+        if path.ends_with(".yaml") || path.ends_with(".yml") {
+            return Err(unusable(file::YAML_REFUSAL.to_owned()));
+        }
+
+        let text = read_properties(path, context)?;
+        for definition in file::parse(&text, args.name.as_deref()).map_err(unusable)? {
+            if definitions.iter().any(|known| known.name == definition.name) {
+                return Err(unusable(format!("connector \"{}\" is defined twice", definition.name)));
+            }
+            definitions.push(definition);
+        }
+    }
+    Ok(definitions)
+}
+
+async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan) -> Result<(), CliError> {
+    let Definition { name, config, initial_state } = definition;
+    let current = connect.find(&name).await?;
+    let mut config = config.unmasked(current.as_ref().map(|current| &current.config)).map_err(|key| {
+        CliError::usage(format!("cannot apply connector \"{name}\": the value of {key} is a mask, and the worker has no value behind it"))
+            .hint("write the real value into the file, or a reference such as ${file:PATH:KEY}")
+    })?;
+
+    // Plugins connect to their database for the validation, which a connector without changes must not depend on.
+    if let Some(current) = current.as_ref().filter(|current| current.config.differences(&config).is_empty()) {
+        plan.keep(&current.summary());
+        return Ok(());
+    }
+
+    let problems = connect.validate(&mut config).await?;
+    if !problems.is_empty() {
+        let listed: Vec<String> = problems.iter().map(|(key, message)| format!("{key}: {message}")).collect();
+        return Err(CliError::failed(format!(
+            "the worker rejects connector \"{name}\": {}",
+            listed.join("; ")
+        ))
+        .hint("correct the file; nothing was changed"));
+    }
+
+    let action = match current {
+        Some(mut current) => {
+            current.config.share_password_keys(&mut config);
+            ConnectorAction::Configure { current: current.into(), config }
+        }
+        None => ConnectorAction::Create(config, initial_state),
+    };
+    plan.add(&name, action);
+    Ok(())
+}

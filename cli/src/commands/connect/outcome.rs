@@ -1,0 +1,232 @@
+//! Makes the changes of `kr connect`, waits for their results, and shows them.
+
+use std::collections::BTreeMap;
+
+use kr_connect::{Arrival, Connect, Difference, Summary, TargetState};
+use kr_ops::connectors::{ConnectorAction, ConnectorSteps};
+use kr_text::shell::operand;
+
+use super::row::StateFields;
+use crate::commands::prelude::*;
+use crate::connector_change;
+
+/// Options of the changes that take effect after the worker's answer.
+#[derive(Debug, Args)]
+pub(super) struct WaitingChangeArgs {
+    /// Do not wait for the result
+    #[arg(long)]
+    no_wait: bool,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct ConnectorOutcome {
+    connector: String,
+    /// Change, such as `created` or `restarted`; `unchanged` if none was needed.
+    outcome: &'static str,
+    /// State afterwards; null if the command has not waited for it.
+    result: Option<StateFields>,
+    /// Keys that `kr connect apply` changes, with masked secrets.
+    differences: Vec<ConfigDifference>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct ConfigDifference {
+    key: String,
+    before: Option<String>,
+    after: Option<String>,
+}
+
+const UNCHANGED: &str = "unchanged";
+
+impl Item for ConnectorOutcome {
+    const KIND: &'static str = "kr.connect.change/v1";
+    const COLUMNS: Columns<Self> = &[
+        ("CONNECTOR", |row| Cell::text(&row.connector)),
+        (
+            "OUTCOME",
+            |row| if row.outcome == UNCHANGED { Cell::text(UNCHANGED) } else { Cell::done(row.outcome) },
+        ),
+        ("STATE", |row| row.result.as_ref().map_or_else(dash, StateFields::state_cell)),
+        ("TASKS", |row| row.result.as_ref().map_or_else(dash, StateFields::tasks_cell)),
+        ("CAUSE", |row| Cell::text_or_dash(row.result.as_ref().and_then(|result| result.cause.as_ref()))),
+    ];
+
+    fn write(items: &[Self], page: &mut Page) {
+        let table = Table::of_items(items, Self::COLUMNS).wide_if_empty(&["STATE", "TASKS", "CAUSE"]);
+        page.table_or(&table, "nothing to change");
+
+        for item in items.iter().filter(|item| !item.differences.is_empty()) {
+            let mut table = Table::new(["KEY", "BEFORE", "AFTER"]);
+            for ConfigDifference { key, before, after } in &item.differences {
+                table.row([
+                    Cell::text(key),
+                    Cell::text_or_dash(before.as_ref()),
+                    Cell::text_or_dash(after.as_ref()),
+                ]);
+            }
+            page.gap();
+            page.heading(&item.connector);
+            page.table(&table);
+        }
+    }
+}
+
+fn dash() -> Cell {
+    Cell::text_or_dash(None::<&str>)
+}
+
+published!(
+    ConnectorOutcome,
+    "connect apply",
+    "connect restart",
+    "connect pause",
+    "connect resume",
+    "connect stop",
+    "connect delete",
+    "connect offset reset"
+);
+
+/// Changes that a command has planned.
+#[derive(Default)]
+pub(super) struct Plan {
+    actions: BTreeMap<String, ConnectorAction>,
+    report: Report<ConnectorOutcome>,
+}
+
+impl Plan {
+    pub(super) fn add(&mut self, name: &str, action: ConnectorAction) {
+        let (outcome, differences) = match &action {
+            ConnectorAction::Create(config, _) => {
+                ("created", kr_connect::Config::default().differences(config))
+            }
+            ConnectorAction::Configure { current, config } => ("updated", current.config.differences(config)),
+            ConnectorAction::Restart { .. } => ("restarted", Vec::new()),
+            ConnectorAction::SetState { after: TargetState::Running, .. } => ("resumed", Vec::new()),
+            ConnectorAction::SetState { after, .. } => (after.name(), Vec::new()),
+            ConnectorAction::Delete(_) => ("deleted", Vec::new()),
+            ConnectorAction::ResetOffsets { .. } | ConnectorAction::SetOffsets(_) => ("reset", Vec::new()),
+        };
+        let differences = differences.into_iter().map(|Difference { key, before, after }| ConfigDifference {
+            key,
+            before,
+            after,
+        });
+
+        if self.actions.insert(name.to_owned(), action).is_none() {
+            self.report.items.push(ConnectorOutcome {
+                connector: name.to_owned(),
+                outcome,
+                result: None,
+                differences: differences.collect(),
+            });
+        }
+    }
+
+    /// Adds a connector that needs no change.
+    pub(super) fn keep(&mut self, connector: &Summary) {
+        let result = Some(StateFields::of(connector));
+        self.report.items.push(ConnectorOutcome {
+            connector: connector.name.clone(),
+            outcome: UNCHANGED,
+            result,
+            differences: Vec::new(),
+        });
+    }
+
+    pub(super) fn fail(&mut self, failure: Failure) {
+        self.report.failures.push(failure);
+    }
+
+    /// Makes the changes, and waits for their results unless the user declines that.
+    pub(super) async fn make_and_wait(
+        self,
+        connect: &Connect,
+        args: &WaitingChangeArgs,
+        context: &mut Context,
+    ) -> Result<Exit, CliError> {
+        let mut goals: BTreeMap<String, TargetState> =
+            self.actions.iter().filter_map(|(name, action)| Some((name.clone(), action.goal()?))).collect();
+        let mut report = self.send(connect, &args.change, context).await?;
+        goals.retain(|name, _| report.items.iter().any(|row| row.connector == *name));
+        if args.no_wait || args.change.dry_run || goals.is_empty() {
+            return context.show(&report);
+        }
+
+        let results = match connect.wait_for(&goals).await {
+            Ok(results) => results,
+            Err(error) => {
+                context.show(&report)?;
+                return Err(
+                    CliError::from(error).hint("the change was made; see its result with `kr connect list`")
+                );
+            }
+        };
+        for row in &mut report.items {
+            if let Some((_, Some(summary))) = results.get(&row.connector) {
+                row.result = Some(StateFields::of(summary));
+            }
+        }
+        let exit = context.show(&report)?;
+
+        match results.iter().find(|(_, (arrival, _))| *arrival != Arrival::Reached) {
+            Some((name, (arrival, _))) => Err(not_reached(name, *arrival, goals[name])),
+            None => Ok(exit),
+        }
+    }
+
+    /// Makes changes that are complete with the worker's answer.
+    pub(super) async fn make(
+        self,
+        connect: &Connect,
+        change: &ChangeArgs,
+        context: &mut Context,
+    ) -> Result<Exit, CliError> {
+        let report = self.send(connect, change, context).await?;
+        context.show(&report)
+    }
+
+    async fn send(
+        self,
+        connect: &Connect,
+        change: &ChangeArgs,
+        context: &mut Context,
+    ) -> Result<Report<ConnectorOutcome>, CliError> {
+        let Self { actions, mut report } = self;
+        report.applied = Some(!change.dry_run);
+        if actions.is_empty() {
+            return Ok(report);
+        }
+
+        let steps = ConnectorSteps {
+            actions: actions.clone(),
+            other_cluster: context.other_cluster_of(connect).await,
+        };
+        let reviewed = change::review(context, Change::Connectors(steps).into()).await?;
+        change::carry_out(context, &reviewed, change, &mut report, async |context, report| {
+            connector_change::send(context, connect, &actions, report, |row, name| row.connector == name)
+                .await
+        })
+        .await?;
+        Ok(report)
+    }
+}
+
+fn not_reached(name: &str, arrival: Arrival, goal: TargetState) -> CliError {
+    let word = operand(name);
+    if arrival == Arrival::Failed {
+        return CliError::new(
+            Kind::Condition,
+            format!("the change was made, but connector \"{name}\" has failed"),
+        )
+        .hint(format!(
+            "solve the cause in `kr connect describe {word}`, then run `kr connect restart {word}`"
+        ));
+    }
+    CliError::new(
+        Kind::Condition,
+        format!("the change was made, but connector \"{name}\" is not {} yet", goal.name()),
+    )
+    .hint(format!("follow it with `kr connect describe {word}`, or wait longer with --timeout"))
+}

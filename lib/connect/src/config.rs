@@ -1,0 +1,186 @@
+//! Config of a connector, whose secrets go only to a worker.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use kr_client::options::secret::{HIDDEN, redact};
+use serde_json::Value;
+
+use crate::secrets::{hidden_parts, is_mask, masked};
+
+/// Length from which a secret is searched in other texts. Shorter ones occur in every word.
+const SEARCHED_LEN_MIN: usize = 3;
+
+/// Keys and values of a connector.
+#[derive(Clone, Default)]
+pub struct Config {
+    values: BTreeMap<String, String>,
+    /// Keys that the plugin declares as passwords.
+    password_keys: BTreeSet<String>,
+}
+
+/// Key whose value differs between two configs. The values are masked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Difference {
+    /// Name of the key.
+    pub key: String,
+    /// Earlier value, if it was set.
+    pub before: Option<String>,
+    /// Later value, if it is set.
+    pub after: Option<String>,
+}
+
+impl Config {
+    /// Wraps keys and values.
+    pub fn new(values: BTreeMap<String, String>) -> Self {
+        Self { values, password_keys: BTreeSet::new() }
+    }
+
+    pub(crate) fn exposed(&self) -> &BTreeMap<String, String> {
+        &self.values
+    }
+
+    /// Masks the keys that a plugin declares as passwords, whatever their names are.
+    pub(crate) fn add_password_keys(&mut self, keys: &BTreeSet<String>) {
+        self.password_keys.extend(keys.iter().cloned());
+    }
+
+    /// Lets two configs of a connector both mask the keys that either knows as passwords.
+    pub fn share_password_keys(&mut self, other: &mut Self) {
+        self.password_keys.append(&mut other.password_keys);
+        other.password_keys.clone_from(&self.password_keys);
+    }
+
+    /// Returns the masked value of a key.
+    pub fn get(&self, key: &str) -> Option<String> {
+        Some(masked(key, self.values.get(key)?, self.password_keys.contains(key)))
+    }
+
+    /// Returns the class of the plugin.
+    pub fn class(&self) -> &str {
+        self.values.get("connector.class").map_or("", |class| class.trim())
+    }
+
+    /// Returns all keys with their masked values.
+    pub fn masked(&self) -> BTreeMap<String, String> {
+        self.values.keys().filter_map(|key| Some((key.clone(), self.get(key)?))).collect()
+    }
+
+    /// Returns the keys whose values are or contain secrets.
+    pub fn secret_keys(&self) -> impl Iterator<Item = &str> {
+        let secrets = self.values.iter().filter(|(key, value)| self.get(key).as_ref() != Some(*value));
+        secrets.map(|(key, _)| key.as_str())
+    }
+
+    /// Returns a text, such as a trace, without the secrets of this config and without logins in URLs.
+    pub fn mask_in(&self, text: &str) -> String {
+        let mut secrets: Vec<&str> = Vec::new();
+        for key in self.secret_keys() {
+            secrets.extend(hidden_parts(&self.values[key], &self.get(key).unwrap_or_default()));
+        }
+        secrets.retain(|secret| secret.len() >= SEARCHED_LEN_MIN);
+        // A secret may contain a shorter one.
+        secrets.sort_unstable_by_key(|secret| Reverse(secret.len()));
+
+        let text = secrets.into_iter().fold(text.to_owned(), |text, secret| text.replace(secret, HIDDEN));
+        text.split('\n').map(redact).collect::<Vec<_>>().join("\n")
+    }
+
+    /// Like [`Config::mask_in`], for the texts in a JSON value.
+    pub fn mask_in_json(&self, value: &Value) -> Value {
+        match value {
+            Value::String(text) => self.mask_in(text).into(),
+            Value::Array(items) => items.iter().map(|item| self.mask_in_json(item)).collect(),
+            Value::Object(fields) => {
+                fields.iter().map(|(key, field)| (key.clone(), self.mask_in_json(field))).collect()
+            }
+            Value::Null | Value::Bool(_) | Value::Number(_) => value.clone(),
+        }
+    }
+
+    /// Returns the keys that get another value if this config is replaced.
+    pub fn differences(&self, later: &Self) -> Vec<Difference> {
+        let keys: BTreeSet<&String> = self.values.keys().chain(later.values.keys()).collect();
+        let changed = keys.into_iter().filter(|key| self.values.get(*key) != later.values.get(*key));
+        changed
+            .map(|key| Difference { key: key.clone(), before: self.get(key), after: later.get(key) })
+            .collect()
+    }
+
+    /// Replaces each masked value by the current value that it stands for.
+    ///
+    /// # Errors
+    /// Returns a key whose masked value stands for none, because it is new or was edited.
+    pub fn unmasked(mut self, current: Option<&Self>) -> Result<Self, String> {
+        for (key, value) in self.values.iter_mut().filter(|(_, value)| is_mask(value)) {
+            let is_partly_visible = value.contains(HIDDEN) && value != HIDDEN;
+            let known =
+                current.filter(|current| !is_partly_visible || current.get(key).as_ref() == Some(value));
+            let original = known.and_then(|current| current.values.get(key)).ok_or_else(|| key.clone())?;
+            value.clone_from(original);
+            if !is_partly_visible {
+                self.password_keys.insert(key.clone());
+            }
+        }
+        self.password_keys.extend(current.iter().flat_map(|current| current.password_keys.iter().cloned()));
+        Ok(self)
+    }
+}
+
+impl fmt::Debug for Config {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.masked().fmt(f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn config(pairs: &[(&str, &str)]) -> Config {
+        Config::new(pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect())
+    }
+
+    #[test]
+    fn trace_loses_the_secrets_of_its_config_and_logins_in_urls() {
+        let mut config = config(&[
+            ("password", "geheim"),
+            ("url", "db://ann:streng@db"),
+            ("pin", "4711"),
+            ("user", "ann"),
+        ]);
+        config.add_password_keys(&["pin".to_owned()].into());
+        let trace = "denied: ann/geheim, streng, 4711\n\tat https://a:resolved@host";
+        assert_eq!(
+            config.mask_in(trace),
+            "denied: ann/(hidden), (hidden), (hidden)\n\tat https://(hidden)@host"
+        );
+    }
+
+    #[test]
+    fn masked_value_keeps_the_current_one_or_is_refused() {
+        let current = config(&[("password", "geheim"), ("url", "db://ann:streng@db")]);
+        let same = Config::new(current.masked()).unmasked(Some(&current)).unwrap();
+        assert_eq!(same.exposed(), current.exposed());
+        assert_eq!(
+            config(&[("password", "********")]).unmasked(Some(&current)).unwrap().exposed()["password"],
+            "geheim"
+        );
+
+        assert_eq!(config(&[("url", "db://(hidden)@other")]).unmasked(Some(&current)).unwrap_err(), "url");
+        assert_eq!(config(&[("password", "(hidden)")]).unmasked(None).unwrap_err(), "password");
+        assert!(config(&[("tables", "*")]).unmasked(None).is_ok());
+    }
+
+    #[test]
+    fn changed_secret_is_a_difference_without_its_values() {
+        let differences = config(&[("password", "old"), ("a", "1")])
+            .differences(&config(&[("password", "new"), ("a", "1")]));
+        let hidden = Some(HIDDEN.to_owned());
+        assert_eq!(
+            differences,
+            [Difference { key: "password".to_owned(), before: hidden.clone(), after: hidden }]
+        );
+    }
+}

@@ -1,0 +1,172 @@
+//! Files that define connectors: the JSON of Connect's API, with or without the envelope, and the properties of a standalone worker.
+
+use std::collections::BTreeMap;
+
+use kr_client::undo::TargetState;
+use serde_json::{Map, Value};
+
+use crate::config::Config;
+
+/// Reason why YAML is not accepted. Read as properties, it would put its quotes and its structure into the config.
+pub const YAML_REFUSAL: &str = "it is YAML; use JSON, such as that of `kr connect describe -o json`, or properties. \
+    A connector of a Kubernetes operator must be changed through its resource";
+
+/// Connector in a file.
+#[derive(Clone, Debug)]
+pub struct Definition {
+    /// Name.
+    pub name: String,
+    /// Config, which repeats the name.
+    pub config: Config,
+    /// State in which it is created.
+    pub initial_state: TargetState,
+}
+
+/// Parses the connectors in a text. `name` replaces the one in the text, which must then have only one connector.
+///
+/// # Errors
+/// Returns the reason, which never contains a value.
+pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> {
+    let is_comment = |line: &&str| line.is_empty() || line.starts_with("//") || line.starts_with('#');
+    let first_line = text.lines().map(str::trim).find(|line| !is_comment(line));
+    if !first_line.is_some_and(|line| line.starts_with(['{', '['])) {
+        if is_yaml(text) {
+            return Err(YAML_REFUSAL.to_owned());
+        }
+        let values = kr_text::properties::parse(text).into_iter().collect();
+        return Ok(vec![definition(values, name, TargetState::Running)?]);
+    }
+
+    let mut document: Value =
+        serde_json::from_str(text).map_err(|error| format!("it is not valid JSON: {error}"))?;
+    // This is the output of `kr connect describe -o json`.
+    if let Some(items) = document.get_mut("items") {
+        document = items.take();
+    }
+    let objects = match document {
+        Value::Array(objects) => objects,
+        object => vec![object],
+    };
+    if name.is_some() && objects.len() > 1 {
+        return Err("it has several connectors, which cannot share --name".to_owned());
+    }
+    objects.into_iter().map(|object| of_json(object, name)).collect()
+}
+
+/// Returns true if a text has a nested block or a quoted value of YAML. Properties may have `key: value` too.
+fn is_yaml(text: &str) -> bool {
+    let lines: Vec<&str> = text.lines().map(str::trim_end).filter(|line| !line.starts_with('#')).collect();
+    let is_key = |key: &str| !key.trim_start().contains(['=', ' ']);
+
+    let has_block = lines
+        .windows(2)
+        .any(|pair| pair[0].strip_suffix(':').is_some_and(is_key) && pair[1].starts_with([' ', '-']));
+    let has_quoted_value = lines
+        .iter()
+        .filter_map(|line| line.split_once(": "))
+        .any(|(key, value)| is_key(key) && value.starts_with(['"', '\'']));
+    has_block || has_quoted_value
+}
+
+fn of_json(object: Value, name: Option<&str>) -> Result<Definition, String> {
+    let Value::Object(mut object) = object else {
+        return Err("a connector must be a JSON object".to_owned());
+    };
+    let Some(config) = object.remove("config") else {
+        return definition(values_of(object)?, name, TargetState::Running);
+    };
+    let Value::Object(config) = config else { return Err("\"config\" must be a JSON object".to_owned()) };
+
+    let mut values = values_of(config)?;
+    if let Some(outer) = object.get("name").and_then(Value::as_str) {
+        let inner = values.insert("name".to_owned(), outer.to_owned());
+        if name.is_none() && inner.is_some_and(|inner| inner != outer) {
+            return Err("it has two different names; correct one, or use --name".to_owned());
+        }
+    }
+
+    let state = object.get("initial_state").and_then(Value::as_str).unwrap_or("running");
+    let state = TargetState::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(state));
+    definition(values, name, state.ok_or("\"initial_state\" must be RUNNING, PAUSED or STOPPED")?)
+}
+
+/// Converts numbers and booleans to text, as a worker does.
+fn values_of(object: Map<String, Value>) -> Result<BTreeMap<String, String>, String> {
+    let mut values = BTreeMap::new();
+    for (key, value) in object {
+        let text = match value {
+            Value::Null => continue,
+            Value::String(text) => text,
+            Value::Bool(_) | Value::Number(_) => value.to_string(),
+            Value::Array(_) | Value::Object(_) => {
+                return Err(format!(
+                    "the value of \"{key}\" must be a string; separate the items of a list with commas"
+                ));
+            }
+        };
+        values.insert(key, text);
+    }
+    Ok(values)
+}
+
+fn definition(
+    mut values: BTreeMap<String, String>,
+    name: Option<&str>,
+    initial_state: TargetState,
+) -> Result<Definition, String> {
+    if values.get("connector.class").is_none_or(|class| class.trim().is_empty()) {
+        return Err(
+            "it has no connector.class; use the JSON or the properties of a connector, not those of a worker"
+                .to_owned(),
+        );
+    }
+
+    // A worker trims the name.
+    let name = name.or(values.get("name").map(String::as_str)).unwrap_or_default().trim().to_owned();
+    if name.is_empty() {
+        return Err("it has no name; add one, or use --name".to_owned());
+    }
+    values.insert("name".to_owned(), name.clone());
+    Ok(Definition { name, config: Config::new(values), initial_state })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn usual_forms_of_a_connector_are_equal() {
+        for (text, name) in [
+            (r#"{"name": "a", "config": {"connector.class": "C", "tasks.max": 1}}"#, None),
+            (r#"{"name": "a", "connector.class": "C", "tasks.max": "1", "unset": null}"#, None),
+            (r#"{"connector.class": "C", "tasks.max": "1"}"#, Some("a")),
+            (
+                r#"{"items": [{"name": "b", "state": "failed", "config": {"name": "b", "connector.class": "C", "tasks.max": "1"}}]}"#,
+                Some("a"),
+            ),
+            ("# a sink\r\nname=a\r\nconnector.class = C \r\ntasks.max:1", None),
+            ("name: a\n  connector.class: C\ntasks.max: 1", None),
+        ] {
+            let parsed = parse(text, name).unwrap().remove(0);
+            assert_eq!(
+                format!("{} {:?}", parsed.name, parsed.config),
+                r#"a {"connector.class": "C", "name": "a", "tasks.max": "1"}"#
+            );
+        }
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        for (text, reason) in [
+            ("bootstrap.servers=a:1\ngroup.id=connect", "not those of a worker"),
+            (r#"{"connector.class": "C"}"#, "no name"),
+            (r#"{"name": "a", "config": {"name": "b", "connector.class": "C"}}"#, "two different names"),
+            (r#"{"name": "a", "connector.class": "C", "topics": ["x"]}"#, "\"topics\" must be a string"),
+            ("// a sink\n{}", "not valid JSON"),
+            ("kind: KafkaConnector\nspec:\n  class: C", "it is YAML"),
+            ("name: a\nconnector.class: C\ntopics: \"orders\"", "it is YAML"),
+        ] {
+            assert!(parse(text, None).unwrap_err().contains(reason), "{text}");
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Plugins that a worker has installed, and their validation of a config.
+
+use std::collections::BTreeSet;
+
+use kr_http::{Call, Error, Method, segment};
+use serde::Deserialize;
+
+use crate::config::Config;
+use crate::connect::Connect;
+
+/// Installed plugin.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Plugin {
+    /// Name of its class.
+    pub class: String,
+    /// `source`, `sink`, `converter`, `transformation` and so on.
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// Version, if the plugin has one.
+    pub version: Option<String>,
+}
+
+/// Key that a plugin declares.
+#[derive(Deserialize)]
+struct Definition {
+    name: String,
+    #[serde(rename = "type")]
+    kind: String,
+}
+
+impl Definition {
+    fn password_key(self) -> Option<String> {
+        (self.kind == "PASSWORD").then_some(self.name)
+    }
+}
+
+#[derive(Deserialize)]
+struct Validation {
+    configs: Vec<ValidatedKey>,
+}
+
+#[derive(Deserialize)]
+struct ValidatedKey {
+    definition: Option<Definition>,
+    value: Option<ValidatedValue>,
+}
+
+#[derive(Deserialize)]
+struct ValidatedValue {
+    name: String,
+    errors: Vec<Option<String>>,
+}
+
+impl Connect {
+    /// Lists the connectors that a worker has installed. From Kafka 3.2 on, it can also list the other plugins.
+    pub async fn plugins(&self, is_only_connectors: bool) -> Result<Vec<Plugin>, Error> {
+        self.call(
+            Call::get(format!("/connector-plugins?connectorsOnly={is_only_connectors}")),
+            "list the plugins",
+        )
+        .await
+    }
+
+    /// Returns the keys that a plugin declares as passwords. There are none before Kafka 3.2, or if the plugin is missing.
+    pub(crate) async fn password_keys(&self, class: &str) -> Result<BTreeSet<String>, Error> {
+        let call = Call::get(format!("/connector-plugins/{}/config", segment(class))).once();
+        match self.call::<Vec<Definition>>(call, "read the keys of the plugin").await {
+            Ok(definitions) => Ok(definitions.into_iter().filter_map(Definition::password_key).collect()),
+            // A worker that lacks the answer is not the same as one that was not reached, which would leave a secret unmasked.
+            Err(error) if error.is_unanswered() => Err(error),
+            Err(_) => Ok(BTreeSet::new()),
+        }
+    }
+
+    /// Lets the plugin validate a config, and learns its password keys. Returns each problem as a key and a message.
+    pub async fn validate(&self, config: &mut Config) -> Result<Vec<(String, String)>, Error> {
+        let path = format!("/connector-plugins/{}/config/validate", segment(config.class()));
+        let answer =
+            self.call(Call::with_body(Method::PUT, path, config.exposed()), "validate the config").await;
+        let Validation { configs } =
+            answer.map_err(|error| error.map_message(|message| config.mask_in(message)))?;
+
+        let (definitions, values): (Vec<_>, Vec<_>) =
+            configs.into_iter().map(|key| (key.definition, key.value)).unzip();
+        config.add_password_keys(
+            &definitions.into_iter().flatten().filter_map(Definition::password_key).collect(),
+        );
+
+        let mut problems = Vec::new();
+        for ValidatedValue { name, errors } in values.into_iter().flatten() {
+            for error in errors {
+                problems
+                    .push((name.clone(), config.mask_in(error.as_deref().unwrap_or("the value is invalid"))));
+            }
+        }
+        Ok(problems)
+    }
+}

@@ -1,0 +1,36 @@
+//! Polls the workers of Kafka Connect. They are no brokers, so this runs beside the schedule and its budget.
+
+use std::time::Duration;
+
+use kr_client::Client;
+use kr_connect::Connect;
+use tokio::sync::mpsc;
+
+use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
+use crate::snapshot::UnknownReason;
+use crate::snapshot::unrecorded::UnrecordedObservation;
+
+/// Pause between two polls.
+const PAUSE: Duration = Duration::from_secs(10);
+
+/// Reads the connectors once.
+pub async fn read(connect: &Connect, client: &Client) -> UnrecordedObservation {
+    let facts = kr_collect::connectors(connect, client).await;
+    UnrecordedObservation::Connectors(facts.map_err(|error| UnknownReason::Failed(error.to_string().into())))
+}
+
+/// Polls until the receiver is dropped.
+pub(super) async fn run(connect: Connect, client: Client, sender: mpsc::Sender<ClusterUpdate>) {
+    let mut seen = UnrecordedObservation::Connectors(Err(UnknownReason::NotAsked));
+    if sender.send(ClusterUpdate::Unrecorded(system_time(), seen)).await.is_err() {
+        return;
+    }
+    loop {
+        seen = read(&connect, &client).await;
+        if sender.send(ClusterUpdate::Unrecorded(system_time(), seen)).await.is_err() {
+            return;
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}

@@ -1,0 +1,86 @@
+//! Steps that change connectors of Kafka Connect.
+
+use kr_connect::{Difference, TargetState};
+use kr_text::count::counted;
+use kr_text::list::comma_separated;
+
+use super::verdict::{Review, Risk, Step, Warning};
+use crate::connectors::{ConnectorAction, ConnectorSteps};
+
+pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
+    let mut step = Step::default();
+    let mut verbs = Vec::new();
+    let mut warnings = Vec::new();
+    for (name, action) in &steps.actions {
+        let (verb, risk) = verb_and_risk(action);
+        if !verbs.contains(&verb) {
+            verbs.push(verb);
+        }
+        step.risk = step.risk.max(risk);
+        step.operations.push(action.operation());
+        step.targets.push(name.clone());
+        add_effects(name, action, &mut step);
+
+        let lost = action.lost_secrets();
+        if !lost.is_empty() {
+            let keys = comma_separated(&lost);
+            warnings.push(format!(
+                "`kr undo` cannot restore connector \"{name}\", because the journal keeps no secrets: {keys}"
+            ));
+        }
+    }
+    step.action = format!("{} {}", verbs.join(" or "), counted(steps.actions.len(), "connector"));
+
+    if let Some(id) = steps.other_cluster.as_ref().filter(|_| !steps.actions.is_empty()) {
+        warnings.push(format!("the workers belong to Kafka cluster {id}, which is not the selected one"));
+        step.risk = Risk::Lossy;
+    }
+    review.warnings.extend(warnings.into_iter().map(|text| vec![Warning::predicted(text)]));
+    step
+}
+
+fn verb_and_risk(action: &ConnectorAction) -> (&'static str, Risk) {
+    match action {
+        ConnectorAction::Create(..) => ("create", Risk::Careful),
+        ConnectorAction::Configure { .. } => ("update", Risk::Careful),
+        ConnectorAction::Restart { is_only_failed: true, .. } => ("restart", Risk::Routine),
+        ConnectorAction::Restart { .. } => ("restart", Risk::Careful),
+        ConnectorAction::SetState { after: TargetState::Running, .. } => ("resume", Risk::Routine),
+        ConnectorAction::SetState { after, .. } => (after.verb(), Risk::Careful),
+        ConnectorAction::Delete(_) => ("delete", Risk::Lossy),
+        ConnectorAction::ResetOffsets { .. } => ("reset the offsets of", Risk::Lossy),
+        ConnectorAction::SetOffsets(_) => ("set the offsets of", Risk::Lossy),
+    }
+}
+
+fn add_effects(name: &str, action: &ConnectorAction, step: &mut Step) {
+    let effect = match action {
+        ConnectorAction::Create(config, _) => format!("a new {}", config.class()),
+        ConnectorAction::Configure { current, config } => {
+            for Difference { key, before, after } in current.config.differences(config) {
+                let [before, after] =
+                    [before, after].map(|value| value.unwrap_or_else(|| "(not set)".to_owned()));
+                step.rows.push(format!("{name}: {key}: {before} -> {after}"));
+            }
+            "its tasks restart with the new config".to_owned()
+        }
+        ConnectorAction::Restart { current, is_only_failed: true } => {
+            format!("restarts {}", current.failed_parts())
+        }
+        ConnectorAction::Restart { current, .. } => {
+            format!("restarts the connector and {}", counted(current.tasks, "task"))
+        }
+        ConnectorAction::SetState { before, after } => format!("{} -> {}", before.name(), after.name()),
+        ConnectorAction::Delete(_) => {
+            "its offsets remain, and a new connector with this name continues at them".to_owned()
+        }
+        ConnectorAction::ResetOffsets { offsets, .. } => {
+            format!(
+                "loses {}, and starts like a new connector; it may copy everything again",
+                counted(offsets.len(), "offset")
+            )
+        }
+        ConnectorAction::SetOffsets(offsets) => format!("gets {}", counted(offsets.len(), "offset")),
+    };
+    step.effects.push(format!("{name}: {effect}"));
+}
