@@ -91,7 +91,12 @@ impl LogDirs {
 
     /// Returns the log directory that contains a path.
     pub(crate) fn holding(&self, path: &Path) -> Option<&LogDir> {
-        self.iter().find(|dir| path.starts_with(&dir.path))
+        // This runs for each new replica, and comparing bytes is much faster than comparing components.
+        let is_joined_to = |dir: &Path| {
+            let rest = path.as_os_str().as_encoded_bytes().strip_prefix(dir.as_os_str().as_encoded_bytes());
+            rest.is_some_and(|rest| rest.starts_with(b"/"))
+        };
+        self.iter().find(|dir| is_joined_to(&dir.path) || path.starts_with(&dir.path))
     }
 
     /// Returns the id of the directory that contains a log.
