@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use kr_devcluster::ClusterDir;
-use kr_records::console::java_double;
+use kr_records::number::java_number;
 use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};
@@ -154,7 +154,7 @@ pub(super) async fn describe(call: &mut Call, kind: &str, selected: &EntityName)
             let entity = name
                 .as_ref()
                 .map_or_else(|| format!("the default {label}"), |name| format!("{label} '{name}'"));
-            quotas.entry(entity).or_default().push(format!("{key}={}", java_double(value)));
+            quotas.entry(entity).or_default().push(format!("{key}={}", java_number(value)));
         }
     }
     for (entity, values) in quotas {

@@ -3,6 +3,8 @@
 pub mod compression;
 pub mod console;
 pub mod filter;
+pub mod number;
 pub mod partitioner;
+pub mod producer;
 pub mod schemas;
 pub mod window;

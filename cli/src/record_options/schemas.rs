@@ -3,11 +3,15 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, ValueHint};
-use kr_records::schemas::{DecoderOptions, FixedSchema, NamedSchema, RecordField, SchemaChoice, SchemaName};
+use kr_records::number::NumberType;
+use kr_records::schemas::{
+    DecoderOptions, Fields, FixedSchema, NamedSchema, RecordField, SchemaChoice, SchemaName,
+};
 use kr_registry::Version;
 use kr_schema::{JsonStyle, Message};
 use kr_text::causes::with_causes;
 
+use super::number::type_parser;
 use crate::context::Context;
 use crate::error::CliError;
 
@@ -32,6 +36,12 @@ pub struct RecordSchemaArgs {
     /// Schema of the keys, in the same forms
     #[arg(long, value_name = "SCHEMA", value_hint = ValueHint::FilePath, help_heading = HEADING)]
     key_schema: Option<SchemaName>,
+    /// Treat values as binary numbers, as Java's serializers write them
+    #[arg(long, value_name = "TYPE", value_parser = type_parser(), conflicts_with = "value_schema", help_heading = HEADING)]
+    value_type: Option<NumberType>,
+    /// Treat keys as binary numbers
+    #[arg(long, value_name = "TYPE", value_parser = type_parser(), conflicts_with = "key_schema", help_heading = HEADING)]
+    key_type: Option<NumberType>,
     /// Protobuf message of the values [default: the one that the record names, or the first]
     #[arg(long, value_name = "MESSAGE", help_heading = HEADING)]
     value_message: Option<String>,
@@ -62,6 +72,25 @@ impl RecordSchemaArgs {
             RecordField::Key => self.key_schema.as_ref(),
             RecordField::Value => self.value_schema.as_ref(),
         }
+    }
+
+    /// Returns the types of the fields that are binary numbers.
+    pub fn numbers(&self) -> Fields<Option<NumberType>> {
+        Fields { key: self.key_type, value: self.value_type }
+    }
+
+    /// Sets the type of a field, unless an option describes that field.
+    pub fn set_default_number(&mut self, field: RecordField, number: NumberType) {
+        match field {
+            _ if self.schema(field).is_some() => {}
+            RecordField::Key => self.key_type = self.key_type.or(Some(number)),
+            RecordField::Value => self.value_type = self.value_type.or(Some(number)),
+        }
+    }
+
+    /// Returns true if a schema or a type is named.
+    pub fn describes_data(&self) -> bool {
+        self.names_schema() || self.numbers() != Fields::default()
     }
 
     /// Returns the name of the Protobuf message of a field.
@@ -134,6 +163,7 @@ impl RecordSchemaArgs {
         };
         let mut options = DecoderOptions {
             registry,
+            numbers: self.numbers(),
             style: self.style(),
             expects_schemas: flags.decode,
             ..DecoderOptions::default()
@@ -160,7 +190,7 @@ impl RecordSchemaArgs {
         context: &mut Context,
     ) -> Result<Option<SchemaChoice>, CliError> {
         Ok(Some(match self.schema(field) {
-            None => return Ok(None),
+            None => return Ok(self.numbers()[field].map(SchemaChoice::Number)),
             Some(SchemaName::File(path)) => {
                 SchemaChoice::File(kr_registry::files::load(path, &self.includes)?)
             }

@@ -30,6 +30,7 @@ use kr_text::escape::is_unsafe;
 use kr_text::json;
 use kr_text::whole::Whole;
 
+use crate::number::NumberType;
 use crate::schemas::{Decoded, DecodedRecord, FieldMark, FieldMarks, Fields, Outcome};
 
 /// Selection of the fields to write.
@@ -92,28 +93,31 @@ fn data_field(
 ) -> serde_json::Result<()> {
     let Some(text) = decoded.text() else { return field(out, prefix, &stored) };
     out.extend_from_slice(prefix.as_bytes());
-    let Outcome::Json { id, message, style, .. } = &decoded.outcome else {
-        out.extend_from_slice(text);
-        return Ok(());
+    let note = match &decoded.outcome {
+        Outcome::Json { id, message, style, .. } => {
+            let (id, guid) = match id {
+                Some(SchemaId::Number(id)) => (Some(*id), None),
+                guid => (None, guid.map(|guid| guid.to_string())),
+            };
+            let standard = *style == kr_schema::JsonStyle::Standard;
+            SchemaNote { id, guid, message: message.name().map(Cow::Borrowed), standard, number: None }
+        }
+        Outcome::Number(number) => SchemaNote { number: Some(number.name().into()), ..SchemaNote::default() },
+        Outcome::Stored | Outcome::Failed(_) => {
+            out.extend_from_slice(text);
+            return Ok(());
+        }
     };
+
     out.extend_from_slice(br#"{"json":"#);
     out.extend_from_slice(text);
-    let (id, guid) = match id {
-        Some(SchemaId::Number(id)) => (Some(*id), None),
-        guid => (None, guid.map(|guid| guid.to_string())),
-    };
-    let standard = *style == kr_schema::JsonStyle::Standard;
-    field(
-        out,
-        r#","schema":"#,
-        &SchemaNote { id, guid, message: message.name().map(Cow::Borrowed), standard },
-    )?;
+    field(out, r#","schema":"#, &note)?;
     out.push(b'}');
     Ok(())
 }
 
 /// Schema of decoded data.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct SchemaNote<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -125,10 +129,19 @@ struct SchemaNote<'a> {
     /// True for the JSON encoding of the format itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     standard: bool,
+    /// Type of a binary number, which has no other schema.
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    number: Option<Cow<'a, str>>,
 }
 
 impl SchemaNote<'_> {
     fn into_mark(self) -> Result<FieldMark, String> {
+        if let Some(name) = self.number {
+            return NumberType::named(&name)
+                .map(FieldMark::Number)
+                .ok_or_else(|| format!("`type` is invalid: {name}"));
+        }
+
         let guid = self
             .guid
             .map(|guid| guid.parse().map_err(|_| format!("`guid` is invalid: {guid}")))

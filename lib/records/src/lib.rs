@@ -7,7 +7,7 @@
 //! - Reading: [`output`] selects and prints records, with [`filter`] for `--where`, [`latest`] for `--latest-per-key`,
 //!   [`newest`] for `--tail` and [`decode`] for Kafka's internal topics.
 //! - Browsing in `kr tui`: [`search`] finds a page of records, and [`display`] converts them to text.
-//! - Both: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
+//! - Writing and reading: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
 //!   [`schemas`] converts Avro, Protobuf and JSON Schema data.
 
 pub mod console;
@@ -23,6 +23,7 @@ pub mod latest;
 pub mod log_position;
 pub mod newest;
 pub mod notice;
+pub mod number;
 pub mod output;
 pub mod rate;
 pub mod recipe;

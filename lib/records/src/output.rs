@@ -56,16 +56,18 @@ impl RecordLayout {
 #[derive(Debug)]
 pub struct WantedKey {
     text: String,
+    /// Bytes that a producer writes for it, unless it has a schema.
+    stored: Vec<u8>,
     /// The key if it is a JSON object or array, whose layout and order of fields do not count.
     structure: Option<Value>,
 }
 
 impl WantedKey {
     /// Creates the key that the user has typed.
-    pub fn new(text: String) -> Self {
+    pub fn new(text: String, stored: Vec<u8>) -> Self {
         let structure =
             serde_json::from_str(&text).ok().filter(|json: &Value| json.is_object() || json.is_array());
-        Self { text, structure }
+        Self { text, stored, structure }
     }
 
     /// Returns true if a record has this key as it is stored, or as it is decoded.
@@ -78,7 +80,7 @@ impl WantedKey {
                     && serde_json::from_slice::<String>(json).is_ok_and(|text| text == self.text)
             }
         };
-        record.key == Some(self.text.as_bytes()) || decoded.key.json().is_some_and(is_equal)
+        record.key == Some(&self.stored) || decoded.key.json().is_some_and(is_equal)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The id of a schema in a record, in Confluent's formats: before the data, or in a header.
 //!
-//! Frames of Apicurio and AWS Glue are recognized only to explain why they cannot be read.
+//! Frames of Apicurio and AWS Glue are recognized only to explain why their schemas cannot be loaded.
 
 use std::fmt;
 

@@ -28,7 +28,7 @@ pub async fn prepare(
     let options = args.schemas.decoder_options(flags, context.io.stdout_is_terminal, context).await?;
     let options = DecoderOptions { retries: args.follow, ..options };
     let needs_keys =
-        args.key.is_some() && !args.raw && options.registry.is_none() && !args.schemas.names_schema();
+        args.key.is_some() && !args.raw && options.registry.is_none() && !args.schemas.describes_data();
     if needs_keys && let Some(registry) = context.optional_registry() {
         for topic in topics {
             match registry.has_subject(&RecordField::Key.subject(topic)).await {
@@ -63,6 +63,8 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
         let count = counted(undecoded.stored_values, "value");
         context.warn(&format!("warning: {count} without a schema id could not be decoded"));
     }
+    summarize_numbers(args, output, context);
+
     let is_surprising = context.io.stdout_is_terminal || args.condition.is_some();
     if output.decoder.has_skipped_frames() && is_surprising && !args.raw {
         context.note(if context.config.has_registry() {
@@ -70,5 +72,25 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
         } else {
             "hint: values start with a schema id; decode them with --decode --schema-registry-url URL, or --value-schema FILE"
         });
+    }
+}
+
+/// Points to `--key-type` and `--value-type` if binary numbers were shown to a person, or may be why nothing matched.
+fn summarize_numbers(args: &ConsumeArgs, output: &RecordOutput, context: &mut Context) {
+    let has_no_match = output.count() == 0 && (args.key.is_some() || args.condition.is_some());
+    let is_whole_number = |key: &String| key.parse::<i64>().is_ok();
+
+    if let Some((field, number)) = output.decoder.guessed_number() {
+        if !args.raw && (has_no_match || context.io.stdout_is_terminal) {
+            context.note(&format!(
+                "hint: {field}s look like binary numbers; try --{field}-type {}",
+                number.name()
+            ));
+        }
+    } else if has_no_match && args.key.as_ref().is_some_and(is_whole_number) && !args.schemas.describes_data()
+    {
+        context.note(
+            "hint: if the producer writes keys as binary numbers, add --key-type long or --key-type int",
+        );
     }
 }

@@ -16,7 +16,7 @@ pub fn record_layout(
     if is_internal {
         let selects_parts =
             args.format.is_some() || args.truncate.is_some() || args.no_value || args.headers_only;
-        if selects_parts || args.schemas.names_schema() {
+        if selects_parts || args.schemas.describes_data() {
             return Err(CliError::usage("--decode prints whole records of Kafka's internal topics")
                 .hint("leave out -f, --truncate, --no-value, --headers-only and schemas; -J prints JSON"));
         }

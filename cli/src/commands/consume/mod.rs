@@ -34,10 +34,10 @@ use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
-use crate::record_options::filter;
 use crate::record_options::partitioner::PartitionerArg;
 use crate::record_options::schemas::{HEADING, RecordSchemaArgs};
 use crate::record_options::window::{self, Until, Window};
+use crate::record_options::{filter, number};
 use crate::selection::topics::TopicSelection;
 use partitions::{PartitionSelection, SizedTopic};
 use run::{EndReason, Run};
@@ -103,7 +103,7 @@ pub struct ConsumeArgs {
     #[arg(long = "where", value_name = "EXPR")]
     pub(super) condition: Option<String>,
     /// Only print records with this key; reads only the partition of the key, unless keys have a schema
-    #[arg(long, value_name = "KEY")]
+    #[arg(long, value_name = "KEY", allow_negative_numbers = true)]
     pub(super) key: Option<String>,
     /// Partitioner of the producer that wrote the --key; random searches all partitions
     #[arg(long, value_enum, value_name = "NAME", default_value_t, requires = "key")]
@@ -146,7 +146,7 @@ pub struct ConsumeArgs {
     pub(super) decode: bool,
     /// Print the stored bytes, also at a terminal
     #[arg(long, alias = "no-decode", help_heading = HEADING)]
-    #[arg(conflicts_with_all = ["decode", "value_schema", "key_schema", "json_style"])]
+    #[arg(conflicts_with_all = ["decode", "value_schema", "key_schema", "value_type", "key_type", "json_style"])]
     pub(super) raw: bool,
     #[command(flatten)]
     pub(super) schemas: RecordSchemaArgs,
@@ -176,6 +176,7 @@ Examples:
   kr consume orders -o -1h --where 'value.amount > 100 && header(\"region\") == \"eu\"'
   kr consume orders -J -o @2026-01-01:2026-01-02 > orders.jsonl
   kr consume orders --key order-17 -f '%p %o %d{rfc3339} %v\\n'
+  kr consume counts --key 123456 --key-type long --value-type long
   kr consume prices --latest-per-key -f '%k=%v\\n'
   kr consume orders --decode | jq .amount
   kr consume jobs --share workers --ack release -n 10
@@ -203,6 +204,11 @@ impl ConsumeArgs {
 
     fn isolation(&self) -> IsolationLevel {
         if self.uncommitted { IsolationLevel::ReadUncommitted } else { IsolationLevel::ReadCommitted }
+    }
+
+    /// Returns the bytes of `--key`, if the key has no schema.
+    fn stored_key(&self) -> Result<Option<Vec<u8>>, CliError> {
+        self.key.as_ref().map(|key| number::stored_key(key, self.schemas.numbers().key)).transpose()
     }
 
     /// Returns the range to read.
@@ -319,7 +325,7 @@ async fn start(
     let is_internal = decoding::is_internal(args, topics);
     let layout = layout::record_layout(args, is_internal, context.io.stdout_is_terminal)?;
     let selection = RecordSelection {
-        key: args.key.clone().map(WantedKey::new),
+        key: args.key.clone().zip(args.stored_key()?).map(|(text, stored)| WantedKey::new(text, stored)),
         filter,
         limit: args.count,
         partition_limit: args.per_partition,

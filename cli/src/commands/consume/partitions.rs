@@ -87,8 +87,11 @@ impl PartitionSelection<'_> {
     }
 
     fn partition_of_key(&self, count: usize) -> Option<PartitionId> {
-        let key = self.args.key.as_ref().filter(|_| self.args.partitions.is_empty())?;
-        Partitioner::from(self.args.partitioner).by_key(key.as_bytes(), as_id(count))
+        if !self.args.partitions.is_empty() {
+            return None;
+        }
+        let key = self.args.stored_key().ok()??;
+        Partitioner::from(self.args.partitioner).by_key(&key, as_id(count))
     }
 
     fn selected(&self, name: &Arc<str>, count: usize) -> impl Iterator<Item = TopicPartition> {

@@ -45,7 +45,7 @@ pub struct PeekArgs {
     #[arg(long, help_heading = HEADING)]
     decode: bool,
     /// Show the stored bytes, also at a terminal
-    #[arg(long, help_heading = HEADING, conflicts_with_all = ["decode", "value_schema", "key_schema", "json_style"])]
+    #[arg(long, help_heading = HEADING, conflicts_with_all = ["decode", "value_schema", "key_schema", "value_type", "key_type", "json_style"])]
     raw: bool,
     #[command(flatten)]
     schemas: RecordSchemaArgs,

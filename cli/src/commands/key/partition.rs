@@ -1,8 +1,10 @@
 //! `kr key partition`: shows the partition that producers choose for a key.
 
 use kr_client::produce::partitioner::Partitioner;
+use kr_records::number::NumberType;
 
 use crate::commands::prelude::*;
+use crate::record_options::number::{stored_key, type_parser};
 use crate::record_options::partitioner::PartitionerArg;
 
 /// Arguments of `kr key partition`.
@@ -20,6 +22,9 @@ pub struct PartitionArgs {
     /// Number of partitions, instead of --topic
     #[arg(long, value_name = "N", conflicts_with = "topic", value_parser = clap::value_parser!(i32).range(1..))]
     partitions: Option<i32>,
+    /// Hash the keys as binary numbers, as Java's serializers write them
+    #[arg(long, value_name = "TYPE", value_parser = type_parser())]
+    key_type: Option<NumberType>,
     /// Partitioner of the producer
     #[arg(long, value_enum, value_name = "NAME", default_value_t)]
     partitioner: PartitionerArg,
@@ -72,13 +77,16 @@ pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, Cli
     };
     let partitioner: Partitioner = args.partitioner.into();
     let name = args.partitioner.to_possible_value().map(|value| value.get_name().to_owned());
-    let row = |key: String| KeyPartition {
-        partition: partitioner.by_key(key.as_bytes(), partitions).map(|partition| partition.0),
-        key,
-        topic: args.topic.clone(),
-        partitions,
-        partitioner: name.clone().unwrap_or_default(),
+    let row = |key: String| {
+        let stored = stored_key(&key, args.key_type)?;
+        Ok(KeyPartition {
+            partition: partitioner.by_key(&stored, partitions).map(|partition| partition.0),
+            key,
+            topic: args.topic.clone(),
+            partitions,
+            partitioner: name.clone().unwrap_or_default(),
+        })
     };
-    let report = Report::of(args.keys.into_iter().map(row).collect());
+    let report = Report::of(args.keys.into_iter().map(row).collect::<Result<_, CliError>>()?);
     context.show(&report)
 }

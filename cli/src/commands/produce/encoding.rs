@@ -18,7 +18,7 @@ pub struct EncodingArgs {
     #[arg(long, help_heading = HEADING)]
     encode: bool,
     #[command(flatten)]
-    schemas: RecordSchemaArgs,
+    pub(super) schemas: RecordSchemaArgs,
     /// Place of the schema id in a record [default: prefix, or as in a line of -J]
     #[arg(long, value_enum, value_name = "PLACE", help_heading = HEADING)]
     schema_id_in: Option<IdPlaceArg>,
@@ -43,11 +43,14 @@ impl EncodingArgs {
 
     /// Returns the checks for records that do not fit the subjects of their topic. Binary input needs no schema.
     pub fn advisor(&self, is_binary: bool, context: &mut Context) -> SchemaAdvisor {
-        let is_plain = |field| !is_binary && !self.encode && self.schemas.schema(field).is_none();
+        let numbers = self.schemas.numbers();
+        let is_plain = |field| {
+            !is_binary && !self.encode && self.schemas.schema(field).is_none() && numbers[field].is_none()
+        };
         let has_latest_key_schema = match self.schemas.schema(RecordField::Key) {
             _ if self.schema_id_in.is_some_and(|place| place != IdPlaceArg::Prefix) => false,
             Some(name) => matches!(name, SchemaName::Subject(_, Version::Latest)),
-            None => self.encode,
+            None => self.encode && numbers.key.is_none(),
         };
         let is_plain = Fields { key: is_plain(RecordField::Key), value: is_plain(RecordField::Value) };
         let registry =
@@ -137,7 +140,7 @@ pub(super) fn encode_error(error: EncodeError) -> CliError {
     let failed = CliError::failed(error.to_string());
     match error {
         EncodeError::Registry(error) => error.into(),
-        EncodeError::Data(..) => failed,
+        EncodeError::Data(..) | EncodeError::Number { .. } => failed,
         EncodeError::Message(..) => CliError { kind: Kind::Usage, ..failed },
         EncodeError::Empty(_) => {
             failed.hint("-Z writes empty keys and values as null; a null value is a tombstone")

@@ -18,7 +18,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use jiff::Timestamp;
-use kr_client::produce::Acks;
 use kr_client::{Header, ProducerOptions};
 use kr_records::console::LineSyntax;
 use kr_records::deliveries::Deliveries;
@@ -35,6 +34,7 @@ use crate::commands::prelude::*;
 use crate::output::Format;
 use crate::record_options::compression::Compression;
 use crate::record_options::partitioner::PartitionerArg;
+use crate::record_options::producer::AcksArg;
 use crate::signals;
 
 use report::ProduceResults;
@@ -148,31 +148,6 @@ Examples:
 
 fn after_long_help() -> String {
     format!("{}\n\n{AFTER_HELP}", record_format::TOKENS)
-}
-
-/// `--acks`.
-#[derive(Clone, Copy, Debug, Default, ValueEnum)]
-enum AcksArg {
-    /// All in-sync replicas
-    #[default]
-    #[value(alias = "-1")]
-    All,
-    /// Only the leader
-    #[value(name = "1", alias = "leader")]
-    Leader,
-    /// None
-    #[value(name = "0", alias = "none")]
-    Nobody,
-}
-
-impl AcksArg {
-    fn acks(self) -> Acks {
-        match self {
-            Self::All => Acks::All,
-            Self::Leader => Acks::Leader,
-            Self::Nobody => Acks::None,
-        }
-    }
 }
 
 /// `--file-key`.

@@ -8,6 +8,7 @@ use kr_text::escape::escape;
 use kr_wire::batch::TimestampType;
 
 use super::Properties;
+use crate::number::NumberType;
 use crate::schemas::{DecodedRecord, Fields, RecordField};
 
 /// Package of Kafka's deserializers.
@@ -47,10 +48,7 @@ enum Part {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Deserializer {
     Text,
-    Short,
-    Integer,
-    Long,
-    Double,
+    Number(NumberType),
 }
 
 impl Deserializer {
@@ -58,34 +56,19 @@ impl Deserializer {
         let Some(class) = properties.take(key) else { return Ok(Self::Text) };
         Ok(match class.trim().trim_start_matches(PACKAGE) {
             "StringDeserializer" | "ByteArrayDeserializer" | "UUIDDeserializer" => Self::Text,
-            "ShortDeserializer" => Self::Short,
-            "IntegerDeserializer" => Self::Integer,
-            "LongDeserializer" => Self::Long,
-            "DoubleDeserializer" => Self::Double,
-            other => return Err(UnknownDeserializer(other.to_owned())),
+            other => Self::Number(
+                NumberType::of_class(other).ok_or_else(|| UnknownDeserializer(other.to_owned()))?,
+            ),
         })
     }
 
     /// Converts data to text. Returns `None` if it has the wrong length.
     fn text(self, bytes: &[u8]) -> Option<Cow<'_, [u8]>> {
-        let number = match self {
-            Self::Text => return Some(bytes.into()),
-            Self::Short => i16::from_be_bytes(bytes.try_into().ok()?).to_string(),
-            Self::Integer => i32::from_be_bytes(bytes.try_into().ok()?).to_string(),
-            Self::Long => i64::from_be_bytes(bytes.try_into().ok()?).to_string(),
-            Self::Double => java_double(f64::from_be_bytes(bytes.try_into().ok()?)),
-        };
-        Some(number.into_bytes().into())
+        match self {
+            Self::Text => Some(bytes.into()),
+            Self::Number(number) => Some(number.decode(bytes)?.into_bytes().into()),
+        }
     }
-}
-
-/// Formats a number like `Double.toString`.
-pub fn java_double(number: f64) -> String {
-    if number == 0.0 || (1e-3..1e7).contains(&number.abs()) {
-        return format!("{number:?}");
-    }
-    let text = format!("{number:E}").replace("inf", "Infinity");
-    if text.contains('.') { text } else { text.replace('E', ".0E") }
 }
 
 impl Formatter {

@@ -4,7 +4,7 @@
 mod formatter;
 mod reader;
 
-pub use formatter::{Formatter, UnknownDeserializer, WrongLength, java_double};
+pub use formatter::{Formatter, UnknownDeserializer, WrongLength};
 pub use reader::LineSyntax;
 
 /// Source of the properties of a console tool.

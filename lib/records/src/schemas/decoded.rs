@@ -7,6 +7,8 @@ use base64::engine::general_purpose::STANDARD;
 use kr_client::RecordRef;
 use kr_schema::{Format, JsonStyle, KEY_HEADER, Message, SchemaId, VALUE_HEADER};
 
+use crate::number::NumberType;
+
 /// Field of a record that can have a schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RecordField {
@@ -124,6 +126,8 @@ pub enum Outcome {
         /// Spelling of the values.
         style: JsonStyle,
     },
+    /// It is a binary number of this type, and was converted to JSON.
+    Number(NumberType),
     /// It cannot be decoded for this reason, which is not escaped.
     Failed(String),
 }
@@ -136,14 +140,14 @@ impl Decoded {
 
     /// Returns the JSON if decoding has succeeded.
     pub fn json(&self) -> Option<&[u8]> {
-        matches!(self.outcome, Outcome::Json { .. }).then_some(&self.json)
+        matches!(self.outcome, Outcome::Json { .. } | Outcome::Number(_)).then_some(&self.json)
     }
 
     /// Returns the reason if decoding has failed.
     pub fn failure(&self) -> Option<&str> {
         match &self.outcome {
             Outcome::Failed(reason) => Some(reason),
-            Outcome::Stored | Outcome::Json { .. } => None,
+            Outcome::Stored | Outcome::Json { .. } | Outcome::Number(_) => None,
         }
     }
 

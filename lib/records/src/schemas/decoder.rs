@@ -14,6 +14,7 @@ use kr_schema::{Frame, FrameError, JsonStyle, Message, Schema, SchemaId};
 use super::decoded::{DecodedRecord, Fields, Outcome, RecordField};
 use super::fixed::{FixedDecoder, FixedSchema};
 use crate::decode::TOPICS;
+use crate::number::NumberType;
 
 /// Number of unknown ids after which no further ids of keys, or of values, are requested. Other binary data looks like a
 /// frame with a new id again and again.
@@ -38,6 +39,8 @@ pub struct DecoderOptions {
     pub known: BTreeMap<SchemaId, Arc<Schema>>,
     /// Schemas that the user has named.
     pub fixed: Fields<Option<FixedSchema>>,
+    /// Types of the fields that are binary numbers. They have no schema.
+    pub numbers: Fields<Option<NumberType>>,
     /// Spelling of values.
     pub style: JsonStyle,
     /// True if a binary value without a schema id is a failure.
@@ -69,6 +72,8 @@ pub struct RecordDecoder {
     is_denied: bool,
     fixed: Fields<Option<FixedDecoder>>,
     has_skipped_frames: bool,
+    /// Type that a key or value probably has, although none was named.
+    guessed_numbers: Fields<Option<NumberType>>,
     decoded: DecodedRecord,
 }
 
@@ -95,6 +100,11 @@ impl RecordDecoder {
         self.has_skipped_frames
     }
 
+    /// Returns a field that was left as it is stored although it looked like a binary number, with its probable type.
+    pub fn guessed_number(&self) -> Option<(RecordField, NumberType)> {
+        RecordField::BOTH.into_iter().find_map(|field| Some((field, self.guessed_numbers[field]?)))
+    }
+
     /// Returns a warning for keys and for values if the named schema may have misread some.
     pub fn doubts(&self) -> impl Iterator<Item = String> {
         RecordField::BOTH.into_iter().filter_map(|field| {
@@ -108,6 +118,9 @@ impl RecordDecoder {
 
     /// Returns true if the keys of a topic are known to have a schema. Fails if the registry is unavailable.
     pub async fn decodes_keys_of(&mut self, topic: &str) -> Result<bool, kr_registry::Error> {
+        if self.options.numbers.key.is_some() {
+            return Ok(false);
+        }
         let (None, Some(registry)) = (&self.options.fixed.key, &self.options.registry) else {
             return Ok(self.options.fixed.key.is_some());
         };
@@ -125,8 +138,12 @@ impl RecordDecoder {
         self.options.registry.as_ref()?;
         let is_paused = |(_, since): &(_, Instant)| !self.options.retries || since.elapsed() < RETRY_PAUSE;
         RecordField::BOTH.into_iter().find_map(|field| {
-            let data =
-                field.of(record).filter(|_| fields[field] && self.unknown_ids[field] < UNKNOWN_IDS_MAX)?;
+            let may_have_schema = fields[field] && self.options.numbers[field].is_none();
+            if !may_have_schema || self.unknown_ids[field] >= UNKNOWN_IDS_MAX {
+                return None;
+            }
+
+            let data = field.of(record)?;
             let id = frame(record, field, data).ok()?.id;
             let is_loaded =
                 || self.schemas.get(&(field, id)).is_some_and(|topics| topics.contains_key(record.topic));
@@ -182,13 +199,20 @@ impl RecordDecoder {
             self.decoded[field].json.clear();
             self.decoded[field].outcome = Outcome::Stored;
             let Some(data) = field.of(record) else { continue };
-            let outcome = match &mut self.fixed[field] {
-                Some(fixed) => {
-                    let framed = (data, frame(record, field, data));
-                    fixed.decode(record.topic, framed, self.options.style, &mut self.decoded[field].json)
-                }
-                None => self.with_registry(record, field, data),
+            let outcome = if let Some(number) = self.options.numbers[field] {
+                let json = number.to_json(data);
+                json.map(|json| self.decoded[field].json.extend(json.as_bytes()))
+                    .map(|()| Outcome::Number(number))
+            } else if let Some(fixed) = &mut self.fixed[field] {
+                let framed = (data, frame(record, field, data));
+                fixed.decode(record.topic, framed, self.options.style, &mut self.decoded[field].json)
+            } else {
+                self.with_registry(record, field, data)
             };
+            if matches!(outcome, Ok(Outcome::Stored)) && !is_internal(record) {
+                self.guessed_numbers[field] = NumberType::guess(data).or(self.guessed_numbers[field]);
+            }
+
             let decoded = &mut self.decoded[field];
             match outcome {
                 Ok(outcome) => decoded.outcome = outcome,

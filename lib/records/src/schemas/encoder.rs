@@ -15,6 +15,7 @@ use kr_schema::{DataError, Format, JsonStyle, Message, Schema, SchemaError, Sche
 
 use super::decoded::{Fields, RecordField};
 use super::name::NamedSchema;
+use crate::number::NumberType;
 
 /// Size of the memory that consecutive fields share.
 const SHARED_BYTES: usize = 32 * 1024;
@@ -42,6 +43,8 @@ pub enum FieldMark {
         /// Spelling of its values.
         style: JsonStyle,
     },
+    /// It is the text of a binary number of this type.
+    Number(NumberType),
     /// It could not be decoded, and is written as it was stored.
     Undecoded,
 }
@@ -61,6 +64,8 @@ pub enum SchemaChoice {
     Registered(NamedSchema),
     /// A file. If there is a registry, its id is looked up in the subject of the topic.
     File(LocalSchema),
+    /// No schema, but a binary number.
+    Number(NumberType),
 }
 
 /// Rule for keys or values.
@@ -94,6 +99,14 @@ pub enum EncodeError {
     /// The text is empty.
     #[error("the {0} is empty, which is not JSON")]
     Empty(RecordField),
+    /// The text is no number, or does not fit.
+    #[error("the {field} is not a number of the type {}", number.name())]
+    Number {
+        /// Key or value.
+        field: RecordField,
+        /// Expected type.
+        number: NumberType,
+    },
     /// The schema has no such message.
     #[error("no Protobuf message for the {0}: {1}")]
     Message(RecordField, SchemaError),
@@ -164,6 +177,11 @@ impl RecordEncoder {
         for (field, data) in [(RecordField::Key, &mut record.key), (RecordField::Value, &mut record.value)] {
             let Some(json) = data else { continue };
             let mark = marks[field].as_deref();
+            if let Some(number) = self.number_for(field, mark) {
+                *json = number.encode(json).ok_or(EncodeError::Number { field, number })?.into();
+                continue;
+            }
+
             let Some(named) = self.schema_for(&record.topic, field, mark).await? else { continue };
             let rule = &self.options.rules[field];
             let (name, style) = match mark {
@@ -213,6 +231,18 @@ impl RecordEncoder {
             *json = self.copies.split().freeze();
         }
         Ok(())
+    }
+
+    /// Returns the type of a field that is written as a binary number.
+    fn number_for(&self, field: RecordField, mark: Option<&FieldMark>) -> Option<NumberType> {
+        match (mark, &self.options.rules[field].schema) {
+            (Some(FieldMark::Undecoded), _) => None,
+            (_, SchemaChoice::Number(number))
+            | (Some(FieldMark::Number(number)), SchemaChoice::OfLine | SchemaChoice::OfTopic) => {
+                Some(*number)
+            }
+            _ => None,
+        }
     }
 
     /// Returns the schema of a field, or `None` if it is written as it is.
@@ -276,7 +306,7 @@ impl RecordEncoder {
         }
         let (subject, registry) = (field.subject(topic), self.options.registry.as_ref());
         let named = match &self.options.rules[field].schema {
-            SchemaChoice::OfLine => None,
+            SchemaChoice::OfLine | SchemaChoice::Number(_) => None,
             SchemaChoice::Registered(named) => Some(named.clone()),
             SchemaChoice::OfTopic => {
                 let registry = registry.ok_or(EncodeError::NoRegistry(field))?;

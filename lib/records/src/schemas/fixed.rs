@@ -12,6 +12,7 @@ use kr_registry::Registry;
 use kr_schema::{DataError, Format, Frame, FrameError, JsonStyle, Message, Schema, SchemaId};
 
 use super::decoded::{Outcome, RecordField};
+use super::glue;
 
 /// Number of ids that are compared with the named schema. Data without a frame can look like a new id again and again.
 const IDS_MAX: usize = 100;
@@ -132,6 +133,13 @@ impl FixedDecoder {
         json: &mut Vec<u8>,
     ) -> Result<Outcome, String> {
         let FixedSchema { schema, message, .. } = &self.fixed;
+        // Avro without a frame rarely starts like one of Glue, but it can.
+        if let Some(inner) = glue::data_of(data)
+            && schema.decode(&inner, message, style, json).is_ok()
+        {
+            return Ok(Outcome::Json { id: None, format: schema.format(), message: message.clone(), style });
+        }
+
         let relation = frame.ok().and_then(|frame| self.relation(topic, frame.id));
         let mut attempt = |frame: Option<&Frame<'_>>| -> Result<Outcome, DataError> {
             let message = match (frame, relation) {

@@ -8,6 +8,7 @@ mod decoded;
 mod decoder;
 mod encoder;
 mod fixed;
+mod glue;
 mod name;
 #[cfg(test)]
 mod tests;

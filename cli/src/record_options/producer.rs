@@ -1,0 +1,157 @@
+//! Settings of a producer, from options and from the properties of Java and librdkafka.
+
+use std::time::Duration;
+
+use clap::ValueEnum;
+use kr_client::ProducerOptions;
+use kr_client::produce::Acks;
+use kr_records::console::Properties;
+
+use super::compression::Compression;
+use super::console::{ConsoleProperties, PropertyNames};
+use super::partitioner::PartitionerArg;
+use crate::error::CliError;
+
+/// Properties of a producer.
+pub const PROPERTIES: PropertyNames = PropertyNames {
+    from_any_source: &[
+        "acks",
+        "request.required.acks",
+        "compression.type",
+        "compression.codec",
+        "batch.size",
+        "linger.ms",
+        "queue.buffering.max.ms",
+    ],
+    from_command_line: &[
+        "enable.idempotence",
+        "max.in.flight.requests.per.connection",
+        "buffer.memory",
+        "delivery.timeout.ms",
+        "message.timeout.ms",
+        "transactional.id",
+        "transaction.timeout.ms",
+        "partitioner",
+    ],
+};
+
+/// Time that a batch waits for more records (`linger.ms`); the default of Kafka since 4.0 (KIP-1030). At the end of
+/// the input, batches are sent immediately.
+const LINGER: Duration = Duration::from_millis(5);
+
+/// `--acks`.
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+pub enum AcksArg {
+    /// All in-sync replicas
+    #[default]
+    #[value(alias = "-1")]
+    All,
+    /// Only the leader
+    #[value(name = "1", alias = "leader")]
+    Leader,
+    /// None
+    #[value(name = "0", alias = "none")]
+    Nobody,
+}
+
+impl AcksArg {
+    fn acks(self) -> Acks {
+        match self {
+            Self::All => Acks::All,
+            Self::Leader => Acks::Leader,
+            Self::Nobody => Acks::None,
+        }
+    }
+}
+
+/// Settings that have options of their own.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ProducerChoices {
+    /// `--acks`.
+    pub acks: Option<AcksArg>,
+    /// `--compression`.
+    pub compression: Option<Compression>,
+    /// `--partitioner`.
+    pub partitioner: Option<PartitionerArg>,
+    /// True if the records are written in a transaction.
+    pub is_transactional: bool,
+}
+
+/// Returns the settings of a producer. An option takes precedence over the property with the same meaning.
+pub fn options(
+    choices: ProducerChoices,
+    properties: &mut ConsoleProperties,
+    timeout: Option<Duration>,
+) -> Result<ProducerOptions, CliError> {
+    let acks = choice(properties, ["acks", "request.required.acks"], "all, 1 or 0")?;
+    // A transaction needs all replicas, whatever a shared file says.
+    let acks =
+        if choices.is_transactional { Acks::All } else { choices.acks.or(acks).unwrap_or_default().acks() };
+    let idempotent = match properties.switch("enable.idempotence") {
+        Some(true) if acks != Acks::All => {
+            return Err(CliError::usage("enable.idempotence=true needs acks=all"));
+        }
+        Some(false) if choices.is_transactional => {
+            return Err(CliError::usage("a transaction needs enable.idempotence=true"));
+        }
+        chosen => chosen.unwrap_or(acks == Acks::All),
+    };
+
+    let codecs = "none, gzip, snappy, lz4 or zstd";
+    let compression = choice(properties, ["compression.type", "compression.codec"], codecs)?;
+    let partitioner = partitioner(properties)?;
+    let linger = millis(properties, ["linger.ms", "queue.buffering.max.ms"])?;
+    let delivery_timeout = millis(properties, ["delivery.timeout.ms", "message.timeout.ms"])?;
+
+    let defaults = ProducerOptions::default();
+    let in_flight =
+        |text: &str| text.parse().ok().filter(|count| (1..=defaults.in_flight_max).contains(count));
+    Ok(ProducerOptions {
+        acks,
+        idempotent,
+        partitioner: choices.partitioner.or(partitioner).unwrap_or_default().into(),
+        codec: choices.compression.or(compression).unwrap_or_default().codec(),
+        batch_max_bytes: properties.number("batch.size")?.unwrap_or(defaults.batch_max_bytes),
+        linger: linger.unwrap_or(LINGER),
+        in_flight_max: properties
+            .parsed("max.in.flight.requests.per.connection", "a number from 1 to 5", in_flight)?
+            .unwrap_or(defaults.in_flight_max),
+        buffer_bytes: properties.number("buffer.memory")?.unwrap_or(defaults.buffer_bytes),
+        delivery_timeout: timeout.or(delivery_timeout).unwrap_or(defaults.delivery_timeout),
+    })
+}
+
+/// Takes a choice by its names in Java and in librdkafka.
+fn choice<T: ValueEnum>(
+    properties: &mut ConsoleProperties,
+    [java, librdkafka]: [&str; 2],
+    expected: &str,
+) -> Result<Option<T>, CliError> {
+    let parse = |text: &str| T::from_str(text, true).ok();
+    Ok(properties.parsed(java, expected, parse)?.or(properties.parsed(librdkafka, expected, parse)?))
+}
+
+/// Takes a duration by its names in Java and in librdkafka.
+fn millis(
+    properties: &mut ConsoleProperties,
+    [java, librdkafka]: [&str; 2],
+) -> Result<Option<Duration>, CliError> {
+    let millis: Option<u32> = properties.number(java)?.or(properties.number(librdkafka)?);
+    Ok(millis.map(|millis| Duration::from_millis(millis.into())))
+}
+
+fn partitioner(properties: &mut ConsoleProperties) -> Result<Option<PartitionerArg>, CliError> {
+    let of_class = |class: &str| match class.rsplit('.').next()? {
+        "DefaultPartitioner" => Some(PartitionerArg::Murmur2),
+        "RoundRobinPartitioner" | "UniformStickyPartitioner" => Some(PartitionerArg::Random),
+        _ => None,
+    };
+    let of_name = |name: &str| PartitionerArg::from_str(name, true).ok();
+
+    let of_java = properties.parsed("partitioner.class", "one of Kafka's own, or --partitioner", of_class)?;
+    let of_librdkafka = properties.parsed("partitioner", "murmur2, consistent, fnv1a or random", of_name)?;
+    if properties.switch("partitioner.ignore.keys") == Some(true) {
+        return Ok(Some(PartitionerArg::Random));
+    }
+    Ok(of_java.or(of_librdkafka))
+}
