@@ -139,3 +139,17 @@ fn everyday_commands_send_independent_requests_together() {
     }
     panic!("too many steps: {:?}", Vec::from_iter(COMMANDS.iter().zip(counts)));
 }
+
+#[test]
+fn search_for_unused_topics_takes_no_more_steps_for_many_topics() {
+    let user = User::new();
+    let up = user.item(&words("dev up -d -n 1 --ephemeral --port 0 --topic orders:1"));
+    let brokers = [up["bootstrap_servers"].as_str().unwrap()];
+    user.done(&words("group create billing -t orders --to earliest"));
+    let fewest = || (0..3).filter_map(|_| steps("topic list --unused 30d", &brokers)).min().unwrap();
+
+    let for_one = fewest();
+    let names: Vec<String> = (0..1_500).map(|number| format!("t{number}")).collect();
+    user.done(&words(&format!("topic create -p 1 {}", names.join(" "))));
+    assert_eq!(fewest(), for_one);
+}

@@ -1,16 +1,21 @@
-//! `kr topic list`: lists topics with partitions, replicas and health, and optionally the number of records and bytes.
+//! `kr topic list`: lists topics with partitions, replicas and health, and optionally their records, bytes and use.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_ops::cluster::unconfirmed;
+use kr_ops::topic::activity::{Activities, LastWrite, activities};
 use kr_ops::topic::health::{HealthFacts, PartitionHealth};
 use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
 use kr_ops::topic::pattern::NamePattern;
 use kr_text::causes::with_causes;
+use kr_text::duration::parse_with_unit;
+use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
+use super::unused;
 use crate::commands::prelude::*;
 use crate::output::Column;
 use crate::selection::health::HealthArgs;
@@ -21,11 +26,15 @@ Examples:
   kr topic list
   kr topic list 'orders.*' --regex --size --count
   kr topic list --under-replicated --offline
+  kr topic list --unused 30d
   kr topic list -o name | kr topic describe -";
 
 /// Fields and headings of `--size`.
 const SIZE_NAMES: &[&str] =
     &["size", "size_of_leaders", "size_of_all_replicas", "leader_bytes", "replica_bytes"];
+
+/// Fields and headings of `--usage`.
+const USAGE_NAMES: &[&str] = &["last_write", "last_write_ms", "written", "groups", "groups_complete"];
 
 /// Arguments of `kr topic list`.
 #[derive(Debug, Default, Args)]
@@ -49,6 +58,12 @@ pub struct ListArgs {
     /// Also show the number of offsets, an upper limit for the number of records
     #[arg(long)]
     count: bool,
+    /// Also show the last write, and the groups that read each topic
+    #[arg(long)]
+    usage: bool,
+    /// Only show topics without a sign of use: no write in this time, such as 30d, and no group
+    #[arg(long, value_name = "DURATION", value_parser = parse_with_unit)]
+    unused: Option<Duration>,
     /// Only show topics with config overrides, and list these
     #[arg(long, alias = "topics-with-overrides")]
     overrides: bool,
@@ -95,6 +110,16 @@ struct TopicRow {
     overrides: Option<BTreeMap<String, Option<String>>>,
     /// Partitions that are being reassigned; null if that is unknown.
     reassigning: Option<usize>,
+    /// Highest timestamp of its records, in milliseconds since 1970; null unless asked for, known, and there are records.
+    last_write_ms: Option<i64>,
+    /// True if it has ever had a record; null unless asked for and known.
+    written: Option<bool>,
+    /// Known groups that read it; null unless asked for.
+    groups: Option<Vec<String>>,
+    /// True if all groups could be examined, so that no other one reads it; null unless asked for.
+    groups_complete: Option<bool>,
+    #[serde(skip)]
+    last_write: LastWrite,
     #[serde(skip)]
     shows: OptionalColumns,
 }
@@ -106,6 +131,7 @@ struct OptionalColumns {
     is_doubtful: bool,
     size: bool,
     count: bool,
+    usage: bool,
     overrides: bool,
 }
 
@@ -118,6 +144,9 @@ impl TopicRow {
         let bytes = found.bytes.as_ref().map(|bytes| bytes.topic(topic));
         let reassignments = &found.health.reassignments;
         let reassigning = topic.partitions.iter().map(|p| reassignments.is_reassigning(&topic.name, p));
+        let activity = found.activities.as_ref().and_then(|all| all.topics.get(&topic.name));
+        let last_write = activity.map(|activity| activity.last_write).unwrap_or_default();
+
         Self {
             name: topic.name.clone(),
             id: topic.id.map(|id| id.to_string()),
@@ -133,7 +162,13 @@ impl TopicRow {
             replica_bytes: bytes.and_then(|bytes| bytes.replicas),
             overrides: found.overrides.as_ref().and_then(|all| all.get(&topic.name).cloned()),
             reassigning: reassigning.map(|is_so| is_so.map(usize::from)).sum(),
+            last_write_ms: if let LastWrite::At(ms) = last_write { Some(ms) } else { None },
+            written: (last_write != LastWrite::Unknown).then_some(last_write != LastWrite::Never),
+            groups: activity.map(|activity| activity.groups.clone()),
+            groups_complete: found.activities.as_ref().map(|all| all.unknown_groups.is_empty()),
+            last_write,
             shows: OptionalColumns {
+                usage: found.activities.is_some(),
                 is_doubtful: found.is_doubtful,
                 size: found.bytes.is_some(),
                 count: found.ends.is_some(),
@@ -160,6 +195,20 @@ impl TopicRow {
         Cell::text(text).styled(style)
     }
 
+    fn last_write(&self) -> Cell {
+        Cell::text(match self.last_write {
+            LastWrite::At(ms) => show_time(ms),
+            LastWrite::Never => "never".to_owned(),
+            LastWrite::Deleted => "records deleted".to_owned(),
+            LastWrite::Unsupported | LastWrite::Unknown => "unknown".to_owned(),
+        })
+    }
+
+    fn groups(&self) -> Cell {
+        let known = self.groups.iter().flatten().map(String::as_str);
+        Cell::list(known.chain((self.groups_complete == Some(false)).then_some("unknown")))
+    }
+
     fn configs(&self) -> String {
         let overrides = self.overrides.iter().flatten();
         let texts = overrides.map(|(key, value)| format!("{key}={}", value.as_deref().unwrap_or("(secret)")));
@@ -171,13 +220,15 @@ impl Item for TopicRow {
     const KIND: &'static str = "kr.topic.list/v1";
     fn write(items: &[Self], page: &mut Page) {
         let shows = items.first().map(|row| row.shows).unwrap_or_default();
-        let columns: [(bool, Column<'_, Self>); 8] = [
+        let columns: [(bool, Column<'_, Self>); 10] = [
             (true, ("TOPIC|NAME", |row| Cell::text(&row.name))),
             (true, ("PARTITIONS", |row| Cell::number(row.partitions))),
             (true, ("REPLICATION FACTOR|REPLICAS", |row| Cell::number(row.replication_factor))),
             (shows.count, ("RECORDS AT MOST", |row| Cell::maybe(row.records_at_most))),
             (shows.size, ("SIZE OF LEADERS", |row| Cell::maybe(row.leader_bytes.map(human_bytes)))),
             (shows.size, ("SIZE OF ALL REPLICAS", |row| Cell::maybe(row.replica_bytes.map(human_bytes)))),
+            (shows.usage, ("LAST WRITE", Self::last_write)),
+            (shows.usage, ("GROUPS", Self::groups)),
             (true, ("HEALTH", Self::health)),
             (shows.overrides, ("CONFIGS", |row| Cell::text(row.configs()))),
         ];
@@ -201,6 +252,7 @@ struct TopicData {
     overrides: Option<BTreeMap<String, BTreeMap<String, Option<String>>>>,
     ends: Option<Ends>,
     bytes: Option<ReplicaBytes>,
+    activities: Option<Activities>,
 }
 
 /// Runs `kr topic list`.
@@ -209,6 +261,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let client = context.client().await?;
     let topics = client.list_topics().await?;
     let mut topics: Vec<&Topic> = topics.iter().filter(|topic| args.wants(topic, pattern.as_ref())).collect();
+
     let health = args.health;
     let needs_min_isr = health.needs_min_isr() || context.view.asks_for(&["under_min_isr", "at_min_isr"]);
     let facts = HealthFacts::look_up(&client, &topics, needs_min_isr).await;
@@ -217,12 +270,26 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         let is_wanted = |partition| health.wants(found.health.judge(topic, partition));
         health.wants_all() || topic.partitions.iter().any(is_wanted)
     });
+
     if (args.overrides || context.view.asks_for(&["overrides", "configs"])) && !topics.is_empty() {
         let overrides = overrides(&client, &topics).await?;
         topics
             .retain(|topic| !args.overrides || overrides.get(&topic.name).is_some_and(|own| !own.is_empty()));
         found.overrides = Some(overrides);
     }
+
+    let mut failures = Vec::new();
+    if args.usage || args.unused.is_some() || context.view.asks_for(USAGE_NAMES) {
+        let activities = activities(&client, &topics).await?;
+        match args.unused {
+            Some(period) => {
+                failures = unused::select(&client, &mut topics, &activities, period, context).await
+            }
+            None => warn_of_unknown_use(&activities, context),
+        }
+        found.activities = Some(activities);
+    }
+
     if args.count || context.view.asks_for(&["records", "records_at_most"]) {
         let partitions = measure::all_partitions(topics.iter().copied());
         found.ends = Some(Ends::of(&client, &partitions).await);
@@ -234,16 +301,28 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         found.bytes = Some(bytes);
     }
-    let mut failures = Vec::new();
+
     if !health.wants_all() {
-        failures = unconfirmed::doubts(&client).await;
+        failures.extend(unconfirmed::doubts(&client).await);
     } else {
         found.is_doubtful = warn_without_controller(&client, context).await;
     }
     failures.extend(found.health.unjudged.take());
+
     let rows = topics.iter().map(|topic| TopicRow::of(topic, &found));
     let report = Report { failures, ..Report::of(rows.collect()) };
     context.show(&report)
+}
+
+fn warn_of_unknown_use(activities: &Activities, context: &mut Context) {
+    if !activities.only_hides_groups
+        && let Some(failure) = activities.unknown_groups.first()
+    {
+        context.warn(&format!("warning: other groups may read these topics too: {}", failure.message));
+    }
+    if activities.topics.values().any(|activity| activity.last_write == LastWrite::Unsupported) {
+        context.warn("warning: the time of the last write needs Kafka 3.0; --unused works without it");
+    }
 }
 
 /// Returns the configs that are set on the topics themselves.

@@ -11,6 +11,7 @@ pub mod offsets;
 pub mod producers;
 mod set_rf;
 mod trim;
+mod unused;
 
 use crate::commands::prelude::*;
 use crate::selection::names::TopicNames;

@@ -1,5 +1,6 @@
 //! Topics: their selection, sizes, health and readers, and the data for deleting them.
 
+pub mod activity;
 pub mod deletion;
 pub mod health;
 pub mod internal;

@@ -1,6 +1,6 @@
 //! Finds the groups that consume topics: they have committed offsets for them, or members that read them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConsumedPartitions, GroupListing};
 use kr_client::{Client, Error};
@@ -37,4 +37,15 @@ pub async fn readers(client: &Client, topics: &[&str]) -> Result<(Vec<Reader>, V
         }
     }
     Ok((readers, failed))
+}
+
+/// Returns the ids of the groups that read each topic.
+pub(super) fn groups_by_topic(readers: &[Reader]) -> BTreeMap<&str, Vec<String>> {
+    let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for reader in readers {
+        for topic in reader.topics() {
+            groups.entry(topic).or_default().push(reader.group.id.clone());
+        }
+    }
+    groups
 }

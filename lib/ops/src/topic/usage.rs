@@ -16,7 +16,7 @@ use kr_wire::fetch::IsolationLevel;
 
 use super::lookup::existing_topics;
 use super::measure::{self, Ends, ReplicaBytes};
-use super::readers::{Reader, readers};
+use super::readers::{Reader, groups_by_topic, readers};
 use crate::error::OpsError;
 
 /// Maximum time for each request.
@@ -144,17 +144,6 @@ pub async fn known_readers(client: &Client, topics: &[&str]) -> (Vec<Reader>, bo
 
 async fn with_timeout<T>(client: &Client, question: impl Future<Output = T>) -> Option<T> {
     tokio::time::timeout(client.patience(REQUEST_TIMEOUT), question).await.ok()
-}
-
-/// Returns the ids of the groups that read each topic.
-fn groups_by_topic(readers: &[Reader]) -> BTreeMap<&str, Vec<String>> {
-    let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for reader in readers {
-        for topic in reader.topics() {
-            groups.entry(topic).or_default().push(reader.group.id.clone());
-        }
-    }
-    groups
 }
 
 /// Returns the number of producers that wrote recently.
