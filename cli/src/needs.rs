@@ -48,6 +48,7 @@ const RECORDS: &[&str] = &[
     "offset reset",
     "pulse",
     "tail",
+    "topic analyze",
     "topic consume",
 ];
 

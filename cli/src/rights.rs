@@ -32,7 +32,7 @@ const OF_COMMANDS: &[(&[&str], &[&str])] = &[
     (CONSUME, &[READ_TOPIC]),
     (PRODUCE, &["Write on the topic"]),
     (&["resend"], &[READ_GROUP, READ_TOPIC, "Write on the topic"]),
-    (&["decode", "topic producers", "txn abort"], &[READ_TOPIC]),
+    (&["decode", "topic analyze", "topic producers", "txn abort"], &[READ_TOPIC]),
     (&["topic create"], &["Create on the topic"]),
     (&["topic delete", "topic trim"], &[DELETE_TOPIC]),
     (&["topic add-partitions"], &["Alter on the topic"]),

@@ -10,10 +10,12 @@
 //! - Writing and reading: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
 //!   [`schemas`] converts Avro, Protobuf and JSON Schema data.
 
+pub mod analysis;
 pub mod console;
 pub mod decode;
 pub mod deliveries;
 pub mod display;
+pub mod distribution;
 pub mod feed;
 pub mod filter;
 pub mod format;

@@ -1,6 +1,7 @@
 //! `kr topic`: one file per subcommand.
 
 mod add_partitions;
+mod analyze;
 pub mod config;
 mod create;
 pub mod delete;
@@ -37,6 +38,12 @@ pub enum TopicCommand {
     /// partition. Use --section for groups, producers and ACLs. For the state of each replica, use
     /// `kr partition describe`.
     Describe(describe::DescribeArgs),
+    /// Show why a topic is large or uneven
+    ///
+    /// Shows the share and rate of each partition. From a sample of the newest records, it adds sizes, codecs,
+    /// tombstones, schema ids and the most frequent keys. For leaders and configs, use `kr topic describe`.
+    #[command(alias = "analyse")]
+    Analyze(analyze::AnalyzeArgs),
     /// Delete topics with all their records
     ///
     /// Shows what will be lost and asks for confirmation; scripts need --yes. The records cannot be
@@ -101,7 +108,12 @@ pub struct GetArgs {
 impl TopicCommand {
     /// Returns true if the command waits for the cluster without a time limit.
     pub fn waits(&self) -> bool {
-        matches!(self, Self::SetRf(args) if args.is_throttled())
+        match self {
+            Self::SetRf(args) => args.is_throttled(),
+            // Its time depends on the size of the sample, so the timeout applies to each step.
+            Self::Analyze(_) => true,
+            _ => false,
+        }
     }
 }
 
@@ -111,6 +123,7 @@ pub async fn run(command: TopicCommand, context: &mut Context) -> Result<Exit, C
         TopicCommand::List(args) => list::run(&args, context).await,
         TopicCommand::Create(args) => create::run(&args, context).await,
         TopicCommand::Describe(args) => describe::run(&args, context).await,
+        TopicCommand::Analyze(args) => analyze::run(&args, context).await,
         TopicCommand::Delete(args) => delete::run(args, context).await,
         TopicCommand::AddPartitions(args) => add_partitions::run(&args, context).await,
         TopicCommand::SetRf(args) => set_rf::run(&args, context).await,

@@ -4,8 +4,8 @@
 //! than in the response.
 
 use bytes::Bytes;
-use kr_wire::batch::{Batch, BatchError, BatchHeader, Payload};
-use kr_wire::compression::Limit;
+use kr_wire::batch::{Batch, BatchError, BatchHeader, HEADER_BYTES, Payload};
+use kr_wire::compression::{Codec, Limit};
 use kr_wire::ids::Offset;
 
 use crate::admin::TopicPartition;
@@ -81,6 +81,11 @@ impl StoredBatch {
         Self { topic_partition, bytes, is_verified: true, from: Offset::ZERO, until: None, max_bytes }
     }
 
+    /// Returns the batch with only the records from an offset, and before another.
+    pub fn within(self, from: Offset, until: Offset) -> Self {
+        Self { from, until: Some(until), ..self }
+    }
+
     /// Returns the batch as it was received, if it has the current format, its CRC has been checked, and all its
     /// records are requested.
     pub fn whole(&self) -> Option<Batch<'_>> {
@@ -147,6 +152,19 @@ pub struct OpenBatch<'a> {
 }
 
 impl OpenBatch<'_> {
+    /// Returns the codec with which it was stored.
+    pub fn codec(&self) -> Codec {
+        self.facts.attributes.codec().unwrap_or(Codec::None)
+    }
+
+    /// Returns the size in bytes that the whole batch would have without compression.
+    pub fn plain_size(&self) -> usize {
+        match self.codec() {
+            Codec::None => self.stored.size(),
+            _ => HEADER_BYTES + self.payload.bytes().len(),
+        }
+    }
+
     /// Returns the requested records in order. Ends after an error.
     pub fn records(&self) -> impl Iterator<Item = Result<RecordRef<'_>, Error>> {
         let StoredBatch { topic_partition, from, until, .. } = self.stored;

@@ -59,10 +59,24 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         None => {
             evidence.splice(1..1, possible_quota(case, &owners));
             let (reason, step) = bottleneck(case, &partitions, &owners);
-            (reason, format!("{step}; see `kr group describe {}`", case.operand()))
+            let command = match hot_partition(case, &partitions) {
+                Some((hot, _)) => {
+                    format!("topic analyze {} -p {}", kr_text::shell::operand(&hot.topic), hot.partition)
+                }
+                None => format!("group describe {}", case.operand()),
+            };
+            (reason, format!("{step}; see `kr {command}`"))
         }
     };
     Some(problem(FindingId::Slow, what, evidence, advice)?.because(reason).blaming(owners))
+}
+
+/// Returns the only slow partition with its share of the records in percent, if it gets far more than the others.
+fn hot_partition<'a>(case: &GroupEvidence, slow: &[&'a TopicPartition]) -> Option<(&'a TopicPartition, i64)> {
+    match slow {
+        [only] if case.second.group.group_type != GroupType::Share => Some((only, share_if_hot(case, only)?)),
+        _ => None,
+    }
 }
 
 /// Returns what limits the slow members, if the assignment shows it, and the step that helps.
@@ -75,9 +89,7 @@ fn bottleneck(
     if group.group_type == GroupType::Share {
         return (None, "add members, or process each record faster");
     }
-    if let [only] = partitions
-        && let Some(percent) = share_if_hot(case, only)
-    {
+    if let Some((only, percent)) = hot_partition(case, partitions) {
         let reason = format!("{only} gets {percent}% of its topic's records");
         return (
             Some(reason),
