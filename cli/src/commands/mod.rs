@@ -63,8 +63,7 @@ Examples:
 
 /// Run a local Kafka cluster and administer any other
 ///
-/// Start a local cluster with `kr dev up`, or connect to any Kafka cluster with -b HOST:PORT.
-/// `kr context add` saves a connection under a name, which -c selects.
+/// Start with `kr dev up`, or connect with -b HOST:PORT. `kr context add` saves a connection for -c.
 #[derive(Debug, Parser)]
 #[command(name = "kr", version, max_term_width = 100, arg_required_else_help = true)]
 #[command(disable_help_subcommand = true, propagate_version = false, after_help = EXAMPLES)]
@@ -196,11 +195,11 @@ pub enum Command {
     /// are differences. If a part cannot be read, the rest is compared and the command fails. `kr export`
     /// writes a cluster file, and `kr apply` makes a cluster match it.
     Diff(diff::DiffArgs),
-    /// Print the records of Kafka's internal topics in readable form
+    /// Print internal topics and log files in readable form
     ///
-    /// Shows offset commits, the state of groups and transactions, or the metadata log. By default, reads
-    /// from the oldest record to the current end. Metadata that is only in a snapshot is not shown. For
-    /// other topics, use `kr consume`.
+    /// Shows offset commits, the state of groups and transactions, or the metadata log; for other topics,
+    /// use `kr consume`. Also reads segments, indexes and snapshots from disk, without a cluster. For a
+    /// damaged file, it prints the intact part and exits with 3.
     Decode(decode::DecodeArgs),
     /// Show the brokers, controllers and balance of the cluster
     ///
@@ -525,10 +524,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Tail(args) => Box::pin(consume::tail(args, context)).await,
         Command::Resend(args) => Box::pin(resend::run(&args, context)).await,
         Command::Tui(args) => Box::pin(tui::run(&args, context)).await,
-        Command::Decode(args) if args.is_metadata_log() => {
-            Box::pin(decode::metadata::run(&args, context)).await
-        }
-        Command::Decode(args) => Box::pin(consume::run(consume_decoded(args)?, context)).await,
+        Command::Decode(args) => Box::pin(run_decode(args, context)).await,
         Command::Connect(command) => Box::pin(connect::run(command, context)).await,
         Command::Schema(command) => Box::pin(schema::run(command, context)).await,
         Command::Key(command) => Box::pin(key::run(command, context)).await,
@@ -539,11 +535,16 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
     }
 }
 
-/// Returns the `kr consume --decode` that `kr decode` stands for.
-fn consume_decoded(args: decode::DecodeArgs) -> Result<consume::ConsumeArgs, CliError> {
-    args.check_topic()?;
-    let decode::DecodeArgs { topic, partitions, offset, until, tail, count, follow, json } = args;
-    Ok(consume::ConsumeArgs {
+/// Runs `kr decode`. For the topics that consumers can read, it stands for `kr consume --decode`.
+async fn run_decode(args: decode::DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let topic = match args.source()? {
+        decode::Source::Files => return decode::files::run(&args, context).await,
+        decode::Source::MetadataLog => return decode::metadata::run(&args, context).await,
+        decode::Source::Topic(topic) => topic,
+    };
+
+    let decode::DecodeArgs { partitions, offset, until, tail, count, follow, json, .. } = args;
+    let args = consume::ConsumeArgs {
         names: vec![topic],
         partitions,
         offset,
@@ -554,7 +555,8 @@ fn consume_decoded(args: decode::DecodeArgs) -> Result<consume::ConsumeArgs, Cli
         json,
         decode: true,
         ..consume::ConsumeArgs::default()
-    })
+    };
+    consume::run(args, context).await
 }
 
 #[cfg(test)]

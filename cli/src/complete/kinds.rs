@@ -182,6 +182,7 @@ const ARGUMENTS: &[(&str, &[&str], &[Kind])] = &[
     ("dev", &["RACK"], &[Kind::DevRacks]),
     ("dev", &["SNAPSHOT"], &[Kind::DevSnapshots]),
     ("dev", &["TARGET"], TARGETS),
+    ("decode", &["TOPIC|FILE"], &[Words(&kr_records::decode::TOPICS), Kind::Paths]),
     ("diff", &["FILE|CONTEXT", "OTHER"], &[Kind::Contexts, Kind::Paths]),
     ("doctor", &["--only"], &[Kind::DoctorChecks]),
     ("explain", &["NAME"], &[TOPICS, GROUPS, Listed(Listing::Brokers)]),

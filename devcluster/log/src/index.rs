@@ -36,7 +36,7 @@ pub(crate) struct TimeEntry {
 }
 
 impl OffsetEntry {
-    fn parse(entry: &[u8; OFFSET_ENTRY]) -> Self {
+    pub(crate) fn parse(entry: &[u8; OFFSET_ENTRY]) -> Self {
         let [a, b, c, d, rest @ ..] = *entry;
         Self { relative: u32::from_be_bytes([a, b, c, d]), position: u32::from_be_bytes(rest) }
     }
@@ -48,7 +48,7 @@ impl OffsetEntry {
 }
 
 impl TimeEntry {
-    fn parse(entry: &[u8; TIME_ENTRY]) -> Self {
+    pub(crate) fn parse(entry: &[u8; TIME_ENTRY]) -> Self {
         let [a, b, c, d, e, f, g, h, rest @ ..] = *entry;
         Self { timestamp: i64::from_be_bytes([a, b, c, d, e, f, g, h]), relative: u32::from_be_bytes(rest) }
     }

@@ -8,6 +8,7 @@
 
 pub mod checkpoint;
 pub mod clean_shutdown;
+pub mod inspect;
 pub mod layout;
 pub mod meta_properties;
 pub mod mutants;

@@ -79,7 +79,7 @@ pub fn text(record: &RecordRef<'_>) -> String {
 }
 
 /// Formats fields as `a=1 b="text" c=[..]`.
-fn pairs(value: &Value) -> String {
+pub fn pairs(value: &Value) -> String {
     match value {
         Value::Object(fields) => {
             fields.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")

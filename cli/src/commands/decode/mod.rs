@@ -1,23 +1,34 @@
-//! `kr decode`: prints the decoded records of Kafka's internal topics.
+//! `kr decode`: prints the decoded records of Kafka's internal topics, and the content of log files.
 //!
-//! [`metadata`] reads the metadata log. For the other topics, the command is dispatched as `kr consume --decode`.
+//! [`metadata`] reads the metadata log, and [`files`] reads from disk. For the other topics, the command is dispatched as
+//! `kr consume --decode`.
 
+mod entries;
+pub(super) mod files;
+mod log_file;
 pub(super) mod metadata;
+
+use std::path::Path;
 
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::decode::TOPICS;
 
+use self::log_file::FileKind;
 use crate::commands::prelude::*;
+use crate::record_options::schemas::RecordSchemaArgs;
+
+/// Heading of the options that only files take.
+const FILES: &str = "Files";
 
 /// Arguments of `kr decode`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub struct DecodeArgs {
-    /// __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata
+    /// __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata; or files, or the directory of a partition
     ///
     /// __cluster_metadata is read from the active controller and needs the permission CLUSTER_ACTION on the cluster.
-    #[arg(value_name = "TOPIC")]
-    pub(super) topic: String,
+    #[arg(value_name = "TOPIC|FILE", required = true)]
+    sources: Vec<String>,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     pub(super) partitions: Vec<PartitionSet>,
@@ -39,29 +50,75 @@ pub struct DecodeArgs {
     /// Print one JSON object per line
     #[arg(short = 'J', long = "json")]
     pub(super) json: bool,
+    /// Print the batches of a file instead of its records
+    #[arg(long, help_heading = FILES)]
+    batches: bool,
+    /// Format of a record, as in `kr consume`
+    #[arg(short = 'f', long, value_name = "FORMAT", conflicts_with = "json", help_heading = FILES)]
+    format: Option<String>,
+    /// Only print records that match, as in `kr consume`
+    #[arg(long = "where", value_name = "EXPR", help_heading = FILES)]
+    condition: Option<String>,
+    /// Topic of files that were copied out of their directory
+    #[arg(long, value_name = "TOPIC", help_heading = FILES)]
+    topic: Option<String>,
+    #[command(flatten)]
+    schemas: RecordSchemaArgs,
 }
 
 const AFTER_HELP: &str = "\
 Examples:
   kr decode __consumer_offsets --tail 20
   kr decode __transaction_state -J | jq 'select(.value.transaction_status == 1)'
-  kr decode __consumer_offsets -F
-  kr decode __cluster_metadata -o -1h
-  kr decode __cluster_metadata --bootstrap-controller localhost:9093 -F -J";
+  kr decode __cluster_metadata --bootstrap-controller localhost:9093 -F -J
+  kr decode /var/lib/kafka/orders-0 -f '%o %k %v\\n'
+  kr decode 00000000000000000000.log --batches";
+
+/// Origin of the data.
+pub(super) enum Source {
+    /// Internal topic that consumers can read.
+    Topic(String),
+    /// Metadata log of a running cluster.
+    MetadataLog,
+    /// Files or directories.
+    Files,
+}
 
 impl DecodeArgs {
-    /// Returns true if the topic is the metadata log, which consumers cannot read.
-    pub(super) fn is_metadata_log(&self) -> bool {
-        self.topic == metadata::TOPIC
+    /// Returns the origin of the data. The name of an internal topic is never taken for a file.
+    pub(super) fn source(&self) -> Result<Source, CliError> {
+        let is_path = |name: &String| {
+            let path = Path::new(name);
+            !TOPICS.contains(&name.as_str())
+                && (path.exists() || name.contains('/') || FileKind::of(path).is_some())
+        };
+        if self.sources.iter().all(is_path) {
+            return Ok(Source::Files);
+        }
+
+        let [topic] = &self.sources[..] else {
+            return Err(CliError::usage("name either one internal topic, or files that exist"));
+        };
+        if !TOPICS.contains(&topic.as_str()) {
+            let known = TOPICS.join(", ");
+            return Err(CliError::usage(format!(
+                "\"{topic}\" is not an internal topic of Kafka, and there is no such file"
+            ))
+            .hint(format!("use one of {known}; read other topics with `kr consume`")));
+        }
+        if self.batches || self.topic.is_some() || self.describes_records() {
+            return Err(CliError::usage(
+                "--batches, --topic, -f, --where and the options for schemas work only with files",
+            ));
+        }
+        Ok(if topic == metadata::TOPIC { Source::MetadataLog } else { Source::Topic(topic.clone()) })
     }
 
-    /// Returns an error unless the topic is one of the internal topics that consumers can read.
-    pub(super) fn check_topic(&self) -> Result<(), CliError> {
-        if TOPICS.contains(&self.topic.as_str()) {
-            return Ok(());
-        }
-        let known = TOPICS.join(", ");
-        Err(CliError::usage(format!("\"{}\" is not an internal topic of Kafka", self.topic))
-            .hint(format!("use one of {known}; read other topics with `kr consume`")))
+    /// Returns true if an option selects or formats the records of files.
+    fn describes_records(&self) -> bool {
+        self.format.is_some()
+            || self.condition.is_some()
+            || self.schemas.describes_data()
+            || self.schemas.has_style()
     }
 }
