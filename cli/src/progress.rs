@@ -94,6 +94,45 @@ impl Progress {
     }
 }
 
+/// Progress of an operation without a known end, as one line of text.
+#[derive(Debug)]
+pub struct StatusLine(StatusOutput);
+
+#[derive(Debug)]
+enum StatusOutput {
+    Silent,
+    Redrawn(ProgressBar),
+    Lines { last_printed: Instant },
+}
+
+impl StatusLine {
+    /// Creates a line that shows nothing yet. Dropping it removes it from the terminal.
+    pub fn new(io: &Io, is_quiet: bool) -> Self {
+        Self(if is_quiet {
+            StatusOutput::Silent
+        } else if io.stderr_is_terminal {
+            StatusOutput::Redrawn(ProgressBar::new_spinner())
+        } else {
+            StatusOutput::Lines { last_printed: Instant::now() }
+        })
+    }
+
+    /// Replaces the text.
+    pub fn set(&mut self, text: &str, io: &mut Io) {
+        match &mut self.0 {
+            StatusOutput::Redrawn(spinner) => {
+                spinner.set_message(text.to_owned());
+                spinner.tick();
+            }
+            StatusOutput::Lines { last_printed } if last_printed.elapsed() >= LINE_EVERY => {
+                *last_printed = Instant::now();
+                io.print_stderr(text);
+            }
+            StatusOutput::Silent | StatusOutput::Lines { .. } => {}
+        }
+    }
+}
+
 fn bar(total: u64, label: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(Some(total), ProgressDrawTarget::stderr());
     let style = ProgressStyle::with_template(TEMPLATE).expect("the template is constant and valid");

@@ -26,6 +26,7 @@ pub mod logdir;
 pub mod man;
 pub mod migrate;
 pub mod partition;
+pub mod perf;
 mod prelude;
 pub mod produce;
 pub mod pulse;
@@ -201,6 +202,12 @@ pub enum Command {
     /// use `kr consume`. Also reads segments, indexes and snapshots from disk, without a cluster. For a
     /// damaged file, it prints the intact part and exits with 3.
     Decode(decode::DecodeArgs),
+    /// Measure throughput and latency, or generate test records
+    ///
+    /// Writes to a temporary topic while a reader follows, reads it all again, and deletes the topic. With
+    /// --rate, latency counts from the planned time of sending. -X sets properties of the producer, such as
+    /// linger.ms, which is 5 by default. To see what a topic contains, use `kr topic analyze`.
+    Perf(perf::PerfArgs),
     /// Show the brokers, controllers and balance of the cluster
     ///
     /// These commands change nothing. Start with `kr cluster info`. For the health of the cluster, use
@@ -425,6 +432,7 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
         | Command::Consume(_)
         | Command::Tail(_)
         | Command::Decode(_)
+        | Command::Perf(_)
         | Command::Produce(_)
         | Command::Resend(_)
         | Command::Tui(_) => run_to_the_end(command, context).await,
@@ -525,6 +533,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Resend(args) => Box::pin(resend::run(&args, context)).await,
         Command::Tui(args) => Box::pin(tui::run(&args, context)).await,
         Command::Decode(args) => Box::pin(run_decode(args, context)).await,
+        Command::Perf(args) => Box::pin(perf::run(&args, context)).await,
         Command::Connect(command) => Box::pin(connect::run(command, context)).await,
         Command::Schema(command) => Box::pin(schema::run(command, context)).await,
         Command::Key(command) => Box::pin(key::run(command, context)).await,

@@ -12,7 +12,7 @@ const PARITY: &str = include_str!("../../../docs/reference/parity.tsv");
 const VALUE: &str = "VALUE";
 
 /// Scripts with the commands that take their flags. The first command of a script replaces its name.
-const SCRIPTS: [(&str, &str); 25] = [
+const SCRIPTS: [(&str, &str); 29] = [
     ("acls", "acl"),
     ("broker-api-versions", "cluster api-versions"),
     ("client-metrics", "client-metrics"),
@@ -24,6 +24,7 @@ const SCRIPTS: [(&str, &str); 25] = [
     ("consumer-groups", "group"),
     ("delegation-tokens", "token"),
     ("delete-records", "topic trim"),
+    ("dump-log", "decode"),
     ("features", "feature"),
     ("get-offsets", "offset list"),
     ("get-offsets", "topic offsets"),
@@ -32,6 +33,9 @@ const SCRIPTS: [(&str, &str); 25] = [
     ("leader-election", "partition leaders elect"),
     ("log-dirs", "logdir"),
     ("metadata-quorum", "quorum"),
+    ("producer-perf-test", "perf"),
+    ("consumer-perf-test", "perf"),
+    ("e2e-latency", "perf"),
     ("reassign-partitions", "reassign"),
     ("replica-verification", "partition verify"),
     ("share-groups", "group"),

@@ -64,7 +64,7 @@ const SCRIPTS: [Script; 28] = [
     supported("kafka-console-producer", "produce", producer::OPTIONS, |call| Box::pin(producer::run(call))),
     replaced("kafka-console-share-consumer", "consume"),
     supported("kafka-consumer-groups", "group", groups::OPTIONS, |call| Box::pin(groups::run(call))),
-    replaced("kafka-consumer-perf-test", "consume"),
+    replaced("kafka-consumer-perf-test", "perf"),
     replaced("kafka-delegation-tokens", "token"),
     replaced("kafka-delete-records", "topic trim"),
     replaced("kafka-features", "feature"),
@@ -75,7 +75,7 @@ const SCRIPTS: [Script; 28] = [
     supported("kafka-metadata-quorum", "quorum", cluster::QUORUM_OPTIONS, |call| {
         Box::pin(cluster::quorum(call))
     }),
-    replaced("kafka-producer-perf-test", "produce"),
+    replaced("kafka-producer-perf-test", "perf"),
     replaced("kafka-reassign-partitions", "reassign"),
     replaced("kafka-replica-verification", "partition verify"),
     replaced("kafka-share-groups", "group"),

@@ -18,6 +18,7 @@ mod nodes;
 mod on_call;
 mod other_clusters;
 mod partial_rights;
+mod perf;
 mod procedures;
 mod produce;
 mod random_plans;

@@ -5,7 +5,8 @@ use kr::tree::{self, Leaf};
 use kr::vocabulary::{DELETE, OPTIONS, long_names};
 
 /// Options that look like another spelling of a word, but mean something else.
-const OTHER_MEANINGS: [(&str, &str); 4] = [
+const OTHER_MEANINGS: [(&str, &str); 5] = [
+    ("perf", "partitions"),
     ("topic create", "partitions"),
     ("key partition", "partitions"),
     ("migrate recovery", "partitions"),

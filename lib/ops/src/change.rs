@@ -110,6 +110,8 @@ pub enum Change {
     RemoveMembers { group: String, members: Vec<RemovedMember>, remaining: usize, reason: String },
     /// Sends records again, and stores the progress in a group.
     ResendRecords(Resend),
+    /// Writes generated records into a topic.
+    GenerateRecords(GeneratedLoad),
     /// Aborts transactions with markers in their partitions.
     AbortTransactions(Vec<OpenTransaction>),
     /// Fences the producer of a transactional id, and aborts its transaction in these partitions if one is open.
@@ -332,6 +334,21 @@ pub struct RemovedMember {
     pub client: Option<(String, String)>,
     /// Number of its partitions.
     pub partitions: usize,
+}
+
+/// Generated records for a topic.
+#[derive(Clone, Debug)]
+pub struct GeneratedLoad {
+    /// Name of the topic.
+    pub topic: String,
+    /// Amount and rate in words, such as `100 records, 5 per second`.
+    pub amount: String,
+    /// True if the topic is deleted afterwards.
+    pub is_temporary: bool,
+    /// Groups that are known to read the topic.
+    pub groups: Vec<String>,
+    /// False if other groups may read it too.
+    pub knows_all_groups: bool,
 }
 
 /// Records of a topic to send again.

@@ -7,6 +7,7 @@
 //! - Reading: [`output`] selects and prints records, with [`filter`] for `--where`, [`latest`] for `--latest-per-key`,
 //!   [`newest`] for `--tail` and [`decode`] for Kafka's internal topics.
 //! - Browsing in `kr tui`: [`search`] finds a page of records, and [`display`] converts them to text.
+//! - Measuring: [`analysis`] counts a sample, and [`load`] generates records and times them. Both use [`distribution`].
 //! - Writing and reading: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
 //!   [`schemas`] converts Avro, Protobuf and JSON Schema data.
 
@@ -22,6 +23,7 @@ pub mod format;
 pub mod input;
 pub mod json;
 pub mod latest;
+pub mod load;
 pub mod log_position;
 pub mod newest;
 pub mod notice;

@@ -30,7 +30,9 @@ fn commands_choose_no_risk() {
 fn only_records_schemas_and_connectors_have_senders_of_their_own() {
     let own = [files_with("change::make("), files_with("change::carry_out(")].concat();
     let is_allowed = |path: &String| {
-        ["/copy/", "/resend", "/schema/", "/connect/", "/undo/"].iter().any(|part| path.contains(part))
+        ["/copy/", "/resend", "/perf/", "/schema/", "/connect/", "/undo/"]
+            .iter()
+            .any(|part| path.contains(part))
     };
     assert!(!own.is_empty() && own.iter().all(is_allowed), "{own:?}");
     for call in ["client.alter_", "client.create_", "client.delete_", "Guard::open", "Options::unguarded"] {

@@ -8,6 +8,7 @@ pub mod ledger;
 pub mod pulse;
 
 use std::collections::{BTreeMap, VecDeque};
+use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -19,6 +20,8 @@ use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorCode, NewRecord, OffsetRange, Options, Producer,
     ProducerOptions, StartAt,
 };
+use kr_records::distribution::Distribution;
+use kr_records::load::InFlight;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::PartitionId;
 use tokio::sync::{mpsc, oneshot};
@@ -84,9 +87,13 @@ async fn run(options: Options, sender: mpsc::Sender<ClusterUpdate>) {
 /// Record with the result of its delivery.
 struct DeliveryResult {
     partition: usize,
-    number: u64,
-    sent: Instant,
+    record: SentRecord,
     outcome: Result<Ack, Arc<Error>>,
+}
+
+struct SentRecord {
+    number: u64,
+    at: Instant,
 }
 
 struct Probe {
@@ -97,8 +104,7 @@ struct Probe {
     /// Next record number of each partition.
     numbers: Vec<u64>,
     turn: usize,
-    in_flight: usize,
-    deliveries: (mpsc::UnboundedSender<DeliveryResult>, mpsc::UnboundedReceiver<DeliveryResult>),
+    in_flight: InFlight<SentRecord>,
     latencies: VecDeque<Duration>,
     writes: ActivityTimeline,
     reads: ActivityTimeline,
@@ -153,8 +159,7 @@ impl Probe {
             numbers: vec![u64::try_from(system_time().0).unwrap_or(0) * 1_000; ledgers.len()],
             ledgers,
             turn: 0,
-            in_flight: 0,
-            deliveries: mpsc::unbounded_channel(),
+            in_flight: InFlight::new(PARTITIONS as usize),
             latencies: VecDeque::new(),
             writes: ActivityTimeline::default(),
             reads: ActivityTimeline::default(),
@@ -170,10 +175,10 @@ impl Probe {
         report_timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
             tokio::select! {
-                _ = pace.tick() => if self.in_flight < IN_FLIGHT && let Err(error) = self.send().await {
+                _ = pace.tick() => if self.in_flight.count() < IN_FLIGHT && let Err(error) = self.send().await {
                     return error;
                 },
-                Some(delivery) = self.deliveries.1.recv() => self.learn(delivery),
+                results = next_results(&mut self.in_flight) => results.into_iter().for_each(|result| self.learn(result)),
                 chunk = self.consumer.next() => match chunk {
                     Ok(Some(chunk)) => self.read(&chunk),
                     Ok(None) => {}
@@ -199,24 +204,17 @@ impl Probe {
         let delivery = self.producer.send(record).await?;
         self.numbers[partition] += 1;
         self.ledgers[partition].sent();
-        self.in_flight += 1;
-        let (deliveries, sent) = (self.deliveries.0.clone(), Instant::now());
-        tokio::spawn(async move {
-            let outcome = delivery.await;
-            // Sending fails only if the probe has ended.
-            let _ = deliveries.send(DeliveryResult { partition, number, sent, outcome });
-        });
+        self.in_flight.push(partition, delivery, SentRecord { number, at: Instant::now() });
         Ok(())
     }
 
     fn learn(&mut self, delivery: DeliveryResult) {
-        self.in_flight -= 1;
         let ledger = &mut self.ledgers[delivery.partition];
         match delivery.outcome {
             Ok(ack) => {
-                ledger.acknowledged(delivery.number, ack.offset);
+                ledger.acknowledged(delivery.record.number, ack.offset);
                 self.writes.beat(system_time());
-                self.latencies.push_back(delivery.sent.elapsed());
+                self.latencies.push_back(delivery.record.at.elapsed());
                 if self.latencies.len() > LATENCIES {
                     self.latencies.pop_front();
                 }
@@ -267,14 +265,15 @@ impl Probe {
 
     fn report(&self) -> Report {
         let now = system_time();
-        let mut sorted: Vec<Duration> = self.latencies.iter().copied().collect();
-        sorted.sort_unstable();
-        let at = |percent: usize| sorted.get(sorted.len() * percent / 100).copied();
+        let mut micros = Distribution::default();
+        self.latencies.iter().for_each(|latency| micros.add(latency.as_micros() as u64, 1));
+        let latency = micros.percentiles();
+
         Report {
             as_of: now,
             counts: self.ledgers.iter().map(Ledger::counts).fold(Counts::default(), |sum, one| sum + one),
-            median: at(50),
-            p99: at(99),
+            median: latency.map(|latency| Duration::from_micros(latency.p50)),
+            p99: latency.map(|latency| Duration::from_micros(latency.p99)),
             write_pauses: self.writes.pauses(now),
             longest_write: self.writes.longest(now),
             longest_read: self.reads.longest(now),
@@ -282,6 +281,18 @@ impl Probe {
             error: self.error.clone(),
         }
     }
+}
+
+/// Waits for the results of one or more records. Cancel safe.
+async fn next_results(in_flight: &mut InFlight<SentRecord>) -> Vec<DeliveryResult> {
+    let mut results = Vec::new();
+    poll_fn(|context| {
+        in_flight.poll_results(context, |partition, record, outcome| {
+            results.push(DeliveryResult { partition, record, outcome })
+        })
+    })
+    .await;
+    results
 }
 
 fn topic_partition(partition: i32) -> TopicPartition {

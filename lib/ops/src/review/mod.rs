@@ -17,6 +17,7 @@ pub mod features;
 pub mod groups;
 mod judge;
 mod limits;
+mod load;
 mod lockout;
 mod moves;
 mod nodes;
@@ -135,6 +136,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
             groups::remove_members(group, members, *remaining)
         }
         Change::ResendRecords(records) => resend::send(records, review),
+        Change::GenerateRecords(generated) => load::generate(generated, review),
         Change::AbortTransactions(open) => transactions::abort(open, review),
         Change::FenceProducer { transactional_id, producer_id, is_open, partitions } => {
             transactions::fence(transactional_id, *producer_id, *is_open, partitions)

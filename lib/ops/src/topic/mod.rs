@@ -10,4 +10,5 @@ pub mod partition_set;
 pub mod pattern;
 pub mod readers;
 pub mod retention;
+pub mod temporary;
 pub mod usage;

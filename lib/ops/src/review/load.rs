@@ -1,0 +1,33 @@
+//! Step that writes generated records. Groups that read the topic would take them for real ones.
+
+use kr_client::safety::Operation;
+use kr_text::list::comma_separated;
+
+use super::verdict::{Review, Risk, Step};
+use crate::change::GeneratedLoad;
+
+pub(super) fn generate(load: &GeneratedLoad, review: &mut Review) -> Step {
+    let GeneratedLoad { topic, amount, is_temporary, groups, knows_all_groups } = load;
+    let risk = if groups.is_empty() && *knows_all_groups { Risk::Careful } else { Risk::Lossy };
+    let mut step = Step {
+        effects: vec![format!("writes {amount}")],
+        targets: vec![topic.clone()],
+        ..Step::new(format!("write generated records to \"{topic}\""), Operation::PRODUCE, risk)
+    };
+
+    if *is_temporary {
+        step.operations.push(Operation::TOPIC_DELETE);
+        step.effects.push(format!("then deletes {topic}"));
+        return step;
+    }
+
+    step.effects.push(format!("the records stay in {topic}, and count towards its retention.bytes"));
+    if !groups.is_empty() {
+        review
+            .warn([format!("these groups will process the generated records: {}", comma_separated(groups))]);
+    }
+    if !knows_all_groups {
+        review.warn([format!("cannot tell all groups that read \"{topic}\"")]);
+    }
+    step
+}
