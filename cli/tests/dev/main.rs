@@ -3,6 +3,7 @@
 mod acls;
 mod cluster_file;
 mod container;
+mod contents;
 mod copy;
 mod denials;
 mod diagnosis;
