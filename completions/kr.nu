@@ -1787,6 +1787,8 @@ module completions {
     --include-internal        # Include Kafka's internal topics
     --size                    # Also show the size on disk, of the leaders and of all replicas
     --count                   # Also show the number of offsets, an upper limit for the number of records
+    --usage                   # Also show the last write, and the groups that read each topic
+    --unused: string          # Only show topics without a sign of use: no write in this time, such as 30d, and no group
     --overrides               # Only show topics with config overrides, and list these
     --under-replicated        # Only show topics or partitions with replicas missing from the ISR
     --under-min-isr           # Only show topics or partitions with fewer in-sync replicas than min.insync.replicas
@@ -1902,6 +1904,49 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
+  ]
+
+  def "nu-complete kr topic analyze key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr topic analyze output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show why a topic is large or uneven
+  export extern "kr topic analyze" [
+    --partition(-p): string   # Only these partitions, such as 0,2,4-7
+    --limit(-n): string       # Sample the newest N offsets [default: 100000, and at most 256 MiB]
+    --all                     # Read all records instead of a sample
+    --window: string          # Period before now for the rates of the partitions
+    --top: string             # Number of frequent keys to show
+    --key-type: string@"nu-complete kr topic analyze key_type" # Show keys as binary numbers, as Java's serializers write them
+    --output(-o): string@"nu-complete kr topic analyze output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    topic: string             # Topic
   ]
 
   def "nu-complete kr topic delete output" [] {
@@ -2479,6 +2524,14 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
   }
 
+  def "nu-complete kr topic produce value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr topic produce key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
   def "nu-complete kr topic produce json_style" [] {
     [ "readable" "standard" ]
   }
@@ -2514,6 +2567,8 @@ module completions {
     --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr topic produce value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr topic produce key_type" # Treat keys as binary numbers
     --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
@@ -2556,6 +2611,14 @@ module completions {
     [ "value" "json" ]
   }
 
+  def "nu-complete kr topic consume value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr topic consume key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
   def "nu-complete kr topic consume json_style" [] {
     [ "readable" "standard" ]
   }
@@ -2595,6 +2658,8 @@ module completions {
     --raw                     # Print the stored bytes, also at a terminal
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr topic consume value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr topic consume key_type" # Treat keys as binary numbers
     --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
@@ -2811,6 +2876,14 @@ module completions {
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr group peek value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr group peek key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
   def "nu-complete kr group peek json_style" [] {
     [ "readable" "standard" ]
   }
@@ -2828,6 +2901,8 @@ module completions {
     --raw                     # Show the stored bytes, also at a terminal
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr group peek value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr group peek key_type" # Treat keys as binary numbers
     --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
@@ -4001,6 +4076,14 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
   }
 
+  def "nu-complete kr produce value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr produce key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
   def "nu-complete kr produce json_style" [] {
     [ "readable" "standard" ]
   }
@@ -4036,6 +4119,8 @@ module completions {
     --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr produce value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr produce key_type" # Treat keys as binary numbers
     --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
@@ -4078,6 +4163,14 @@ module completions {
     [ "value" "json" ]
   }
 
+  def "nu-complete kr consume value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr consume key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
   def "nu-complete kr consume json_style" [] {
     [ "readable" "standard" ]
   }
@@ -4117,6 +4210,8 @@ module completions {
     --raw                     # Print the stored bytes, also at a terminal
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr consume value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr consume key_type" # Treat keys as binary numbers
     --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
@@ -4163,6 +4258,14 @@ module completions {
     [ "value" "json" ]
   }
 
+  def "nu-complete kr tail value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr tail key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
   def "nu-complete kr tail json_style" [] {
     [ "readable" "standard" ]
   }
@@ -4202,6 +4305,8 @@ module completions {
     --raw                     # Print the stored bytes, also at a terminal
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr tail value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr tail key_type" # Treat keys as binary numbers
     --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
     --key-message: string     # Protobuf message of the keys
     --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
@@ -5196,6 +5301,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr key partition key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
   def "nu-complete kr key partition partitioner" [] {
     [ "murmur2" "consistent" "fnv1a" "random" ]
   }
@@ -5208,6 +5317,7 @@ module completions {
   export extern "kr key partition" [
     --topic(-t): string       # Topic to take the number of partitions from
     --partitions: string      # Number of partitions, instead of --topic
+    --key-type: string@"nu-complete kr key partition key_type" # Hash the keys as binary numbers, as Java's serializers write them
     --partitioner: string@"nu-complete kr key partition partitioner" # Partitioner of the producer
     --output(-o): string@"nu-complete kr key partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -5458,7 +5568,19 @@ module completions {
     ...others: string         # Second cluster, or more files
   ]
 
-  # Print the records of Kafka's internal topics in readable form
+  def "nu-complete kr decode value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr decode key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr decode json_style" [] {
+    [ "readable" "standard" ]
+  }
+
+  # Print internal topics and log files in readable form
   export extern "kr decode" [
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
@@ -5467,6 +5589,18 @@ module completions {
     --limit(-n): string       # Stop after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --json(-J)                # Print one JSON object per line
+    --batches                 # Print the batches of a file instead of its records
+    --format(-f): string      # Format of a record, as in `kr consume`
+    --where: string           # Only print records that match, as in `kr consume`
+    --topic: string           # Topic of files that were copied out of their directory
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr decode value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr decode key_type" # Treat keys as binary numbers
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr decode json_style" # Spelling of values in JSON [default: readable]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -5485,7 +5619,64 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    topic: string             # __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata
+    ...sources: string        # __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata; or files, or the directory of a partition
+  ]
+
+  def "nu-complete kr perf only" [] {
+    [ "write" "read" ]
+  }
+
+  def "nu-complete kr perf compression" [] {
+    [ "none" "gzip" "snappy" "lz4" "zstd" ]
+  }
+
+  def "nu-complete kr perf acks" [] {
+    [ "all" "1" "0" ]
+  }
+
+  def "nu-complete kr perf output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Measure throughput and latency, or generate test records
+  export extern "kr perf" [
+    --topic(-t): string       # Use this existing topic, which keeps the records [default: a temporary one]
+    --only: string@"nu-complete kr perf only" # Only write, or only read the records that --topic has
+    --limit(-n): string       # Stop after N records
+    --duration: string        # Stop after this time [default without -n: 10s, or 512 MiB]
+    --rate: string            # Write at this rate per second: 100 for records, 1MiB for bytes [default: as fast as possible]
+    --size: string            # Size of each value, which consists of random letters [default: 1000]
+    --value: string           # Template of the values; --help lists its placeholders
+    --key: string             # Template of the keys [default: no keys]
+    --compression(-z): string@"nu-complete kr perf compression" # Compression codec [default: none]
+    --acks: string@"nu-complete kr perf acks" # Replicas that must acknowledge a record [default: all]
+    --partitions(-p): string  # Partitions of the temporary topic [default: one for each broker]
+    --replication-factor(-r): string # Replicas of the temporary topic [default: 3, or as many as there are brokers]
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr perf output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   # Show the brokers, controllers and balance of the cluster
