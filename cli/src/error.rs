@@ -11,7 +11,7 @@ use kr_ops::report::Report;
 use kr_text::causes::with_causes;
 use kr_text::escape::escape;
 
-use crate::io::Io;
+use crate::process::io::Io;
 
 /// Error of a command. Commands pass the errors of operations on unchanged, so both have the same type.
 pub type CliError = OpsError;

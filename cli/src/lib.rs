@@ -2,50 +2,27 @@
 //!
 //! [`run`] is the whole program. It uses no global state of the process, so that tests can call it with their own
 //! arguments, environment and streams.
+//!
+//! | step of a command | folder |
+//! |---|---|
+//! | parse | [`parse`], with the words in [`syntax`] and the global options in [`args`] |
+//! | connect | [`config`] merges the settings, and [`context`] connects on first use |
+//! | run | [`commands`], with the shared arguments in [`inputs`] |
+//! | confirm | [`change`] reviews, asks, sends and records |
+//! | print | [`output`] and [`error`], to the streams in [`process`] |
 
 pub mod args;
-pub mod ask;
 pub mod change;
-pub mod cluster_files;
-mod cluster_identity;
-pub mod command_runner;
 pub mod commands;
-pub mod complete;
-pub mod completion_scripts;
 pub mod config;
-pub mod confirm;
-mod connector_change;
 pub mod context;
-pub mod dev_clusters;
-pub mod environment;
 pub mod error;
-mod guess;
-pub mod help;
-mod hint;
-pub mod input;
-pub mod io;
-pub mod journal;
+pub mod inputs;
 mod kafka_scripts;
-mod needs;
 pub mod output;
-mod output_schema;
-mod piped_names;
-pub mod progress;
-pub mod reassignment;
-pub mod record_options;
-pub mod resource_configs;
-mod rights;
-pub mod rows;
-pub mod schemas;
-pub mod selection;
-mod severity;
-mod signals;
-mod split_line;
-mod suggest;
-pub mod topic_deletion;
-pub mod tree;
-pub mod vocabulary;
-pub mod warnings;
+pub mod parse;
+pub mod process;
+pub mod syntax;
 mod watch;
 
 use std::ffi::OsString;
@@ -62,15 +39,17 @@ use tracing_subscriber::fmt::time::FormatTime;
 
 use commands::{Cli, Command};
 use config::Config;
-use context::Context;
 use context::program::{NestedRun, Program};
-use guess::Guess;
-use output::{ViewOptions, watch_option};
-use piped_names::ExpandedLine;
+use context::{Context, needs, rights, suggest};
+use output::{ViewOptions, schemas, watch_option};
+use parse::guess::Guess;
+use parse::piped_names::{self, ExpandedLine};
+use parse::{complete, output_schema, tree};
+use syntax::help;
 
-pub use environment::Environment;
 pub use error::{CliError, Exit};
-pub use io::Io;
+pub use process::environment::Environment;
+pub use process::io::Io;
 
 /// Entry points of this program, for the commands that describe it or run other command lines.
 pub const PROGRAM: Program = Program { tree: tree::full, run_line, run_nested };

@@ -1,7 +1,7 @@
 //! `kr completion`: prints the completion script for a shell.
 
 use crate::commands::prelude::*;
-use crate::completion_scripts::Shell;
+use crate::syntax::completion_scripts::Shell;
 
 const EXAMPLES: &str = "\
 Examples:

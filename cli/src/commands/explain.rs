@@ -10,9 +10,9 @@ use kr_text::shell::operand;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
+use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
 use crate::output::Format;
-use crate::rows::cause::{self, CauseRow};
-use crate::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::output::rows::cause::{self, CauseRow};
 
 const EXAMPLES: &str = "\
 Examples:

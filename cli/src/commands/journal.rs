@@ -1,8 +1,8 @@
 //! `kr journal`: lists the changes that were made from this machine, newest last. `-c` and `-b` select a cluster.
 
+use crate::change::journal::selected_entries;
 use crate::commands::prelude::*;
-use crate::journal::selected_entries;
-use crate::rows::journal::ChangeRow;
+use crate::output::rows::journal::ChangeRow;
 
 /// Arguments of `kr journal`.
 #[derive(Debug, Args)]

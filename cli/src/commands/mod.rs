@@ -55,7 +55,7 @@ use crate::args::GlobalArgs;
 use crate::context::Context;
 use crate::context::open_change::record_interruption;
 use crate::error::{CliError, Exit};
-use crate::selection::topics::TopicSelection;
+use crate::inputs::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -461,7 +461,7 @@ async fn run_until_interrupted(command: Command, context: &mut Context) -> Resul
     let (deadline, time_limit) = (context.deadline.clone(), context.global.timeout.unwrap_or_default());
     let broken_off = tokio::select! {
         outcome = run_to_the_end(command, context) => return outcome,
-        () = crate::signals::interrupted() => CliError::new(Kind::Interrupted, "interrupted"),
+        () = crate::process::signals::interrupted() => CliError::new(Kind::Interrupted, "interrupted"),
         () = wait_past_deadline(&deadline) => {
             let message = format!("the command did not end within {time_limit:?}");
             CliError::new(Kind::Unreachable, message).hint("allow more time with --timeout")

@@ -14,5 +14,5 @@ pub(crate) use crate::args::ChangeArgs;
 pub(crate) use crate::change;
 pub(crate) use crate::context::Context;
 pub(crate) use crate::error::{CliError, Exit};
+pub(crate) use crate::output::schemas::{published, published_as};
 pub(crate) use crate::output::{Cell, Columns, Item, Page, Table, TextStyle};
-pub(crate) use crate::schemas::{published, published_as};

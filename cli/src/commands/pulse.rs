@@ -20,8 +20,8 @@ use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
-use crate::rows::cause::CauseRow;
-use crate::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::output::rows::cause::CauseRow;
 
 const EXAMPLES: &str = "Examples:
   kr pulse

@@ -21,8 +21,8 @@ use kr_records::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::commands::prelude::*;
-use crate::record_options::{filter, window};
-use crate::signals;
+use crate::inputs::record_options::{filter, window};
+use crate::process::signals;
 
 const EXAMPLES: &str = "\
 Examples:

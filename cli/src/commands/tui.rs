@@ -15,7 +15,7 @@ use kr_tui::app::{self, AppOptions, ScreenSource};
 use kr_tui::theme::{Glyphs, Palette, Theme};
 
 use crate::commands::prelude::*;
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 pub use args::TuiArgs;
 use contexts::ConfiguredContexts;
 use kr_text::zone;
@@ -62,7 +62,7 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
         directory: environment.current_dir().map_or_else(|| PathBuf::from("."), PathBuf::from),
         show,
     };
-    crate::signals::stop_handling();
+    crate::process::signals::stop_handling();
     app::run(options).await.map_err(|error| CliError::usage(format!("cannot use the terminal: {error}")))?;
     Ok(Exit::DONE)
 }

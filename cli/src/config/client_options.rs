@@ -8,8 +8,8 @@ use kr_ops::error::Kind;
 use super::paths::PathBase;
 use super::providers::{self, Providers};
 use super::{Config, MissingCluster, Property, SecretResolver, jvm, property_file, split};
-use crate::environment::Environment;
 use crate::error::CliError;
+use crate::process::environment::Environment;
 
 impl Config {
     /// Returns the options for the client, with secrets resolved, and warnings about settings that are ignored.

@@ -14,7 +14,7 @@ use kr_kafka::properties::Properties;
 use super::paths::PathBase;
 use super::providers::Providers;
 use super::{Config, Property, SourcedValue, ValueSource};
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 
 /// Properties that can only be used together.
 struct PropertyGroup {

@@ -9,7 +9,7 @@ use kr_devcluster::{ADMIN, ClusterDir, Login, is_valid_name};
 
 use super::{Config, property_file, split};
 use crate::args::GlobalArgs;
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 
 /// Variable with the name of the cluster for a shell or a command, set by `kr dev env` and `kr dev run`.
 pub(crate) const NAME_VARIABLE: &str = "KR_DEV_NAME";

@@ -8,7 +8,7 @@ use kr_client::options::security::SaslOptions;
 use kr_client::options::{aws, jaas, kerberos};
 use kr_interchange::{jaas_file, system_property};
 
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 
 const OPTIONS: &str = "KAFKA_OPTS";
 

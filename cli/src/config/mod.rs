@@ -54,8 +54,8 @@ use kr_text::causes::with_causes;
 use kr_text::spelling;
 
 use crate::args::GlobalArgs;
-use crate::environment::Environment;
 use crate::error::CliError;
+use crate::process::environment::Environment;
 
 pub use secrets::SecretResolver;
 pub use store::{Color, ContextEntry, Registered, Store, forget_dev_context, register_dev_context};

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use kr_client::options::{jaas, properties};
 
 use super::providers;
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 
 /// Directories at which the relative paths of one source start.
 #[derive(Clone, Copy, Debug)]

@@ -11,8 +11,8 @@ use kr_ops::error::Kind;
 
 use super::secrets;
 use super::store::Store;
-use crate::environment::Environment;
 use crate::error::CliError;
+use crate::process::environment::Environment;
 
 /// Name of the file.
 pub const FILE: &str = ".kr.toml";

@@ -160,7 +160,7 @@ impl<'a> Providers<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::environment::Environment;
+    use crate::process::environment::Environment;
 
     fn expand(value: &str, more: &[(&str, &str)]) -> Result<String, String> {
         let dir = tempfile::tempdir().unwrap();

@@ -25,9 +25,9 @@ use serde_json::Value;
 
 use super::paths::PathBase;
 use super::{property_file, providers};
-use crate::environment::Environment;
 use crate::error::{CliError, unanswered};
-use crate::io::Io;
+use crate::process::environment::Environment;
+use crate::process::io::Io;
 
 pub use kr_client::private_file::{ExistingFile, open_private, write_private};
 

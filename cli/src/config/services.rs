@@ -112,7 +112,7 @@ impl Config {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::environment::Environment;
+    use crate::process::environment::Environment;
 
     const FILE: &str = "current = \"prod\"\n[contexts.prod]\nbootstrap_servers = \"a:1\"\n[contexts.prod.properties]\n\
         \"schema.registry.url\" = \"https://own\"\n\"bearer.auth.token\" = \"geheim\"\n";

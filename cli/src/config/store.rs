@@ -16,8 +16,8 @@ use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
 use super::{Safety, secrets};
-use crate::environment::Environment;
 use crate::error::CliError;
+use crate::process::environment::Environment;
 
 /// Value of `managed_by` for contexts of development clusters.
 const DEV: &str = "kr dev";

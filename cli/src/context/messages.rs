@@ -6,7 +6,7 @@ use kr_text::causes::with_causes;
 
 use super::Context;
 use crate::error::{self, CliError, Exit};
-use crate::hint::Target;
+use crate::output::hint::Target;
 
 impl Context {
     /// Returns the cluster that suggested commands must act on.

@@ -7,9 +7,9 @@ use std::time::Duration;
 use kr_client::tap::{Exchange, Tap};
 use kr_text::duration::show_duration;
 
-use crate::hint::Target;
-use crate::io::Io;
 use crate::output::escape::escape;
+use crate::output::hint::Target;
+use crate::process::io::Io;
 
 /// Sum of throttle times from which the delay is noticeable.
 const NOTICEABLE: Duration = Duration::from_secs(1);

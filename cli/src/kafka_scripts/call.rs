@@ -13,8 +13,8 @@ use crate::args::GlobalArgs;
 use crate::config::{Config, split};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use crate::io::CapturedOutput;
 use crate::output::Format;
+use crate::process::io::CapturedOutput;
 
 /// Default of `default.api.timeout.ms`, the time for which Kafka's tools try to reach a broker. Init containers rely on it.
 const API_TIMEOUT: Duration = Duration::from_secs(60);
@@ -119,7 +119,7 @@ impl Call {
     pub(super) async fn run(&mut self, words: &[&str]) -> Result<(), ScriptError> {
         let line: Vec<OsString> = ["kr"].iter().chain(words).map(OsString::from).collect();
         // The values come from the user, so a line that does not parse is no bug.
-        if let Err(error) = crate::tree::parse(&line) {
+        if let Err(error) = crate::parse::tree::parse(&line) {
             let text = error.to_string();
             let reason = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
             return Err(CliError::usage(reason.split_whitespace().collect::<Vec<_>>().join(" ")).into());
@@ -180,7 +180,7 @@ fn unreadable(error: serde_json::Error) -> CliError {
 pub(super) async fn pause() -> Result<(), CliError> {
     tokio::select! {
         () = tokio::time::sleep(RETRY_PAUSE) => Ok(()),
-        () = crate::signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted")),
+        () = crate::process::signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted")),
     }
 }
 

@@ -20,7 +20,7 @@ use super::groups::DescribedGroup;
 use super::options::{OptionProperties, ScriptOptions};
 use super::topics::{create_if_missing, matching};
 use crate::error::CliError;
-use crate::signals;
+use crate::process::signals;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= zookeeper= command-config= consumer.config= command-property= consumer-property= \
     topic= include= whitelist= group= partition= offset= from-beginning max-messages= timeout-ms= isolation-level= \

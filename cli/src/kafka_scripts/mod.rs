@@ -25,10 +25,10 @@ use crate::args::GlobalArgs;
 use crate::config::Config;
 use crate::context::Context;
 use crate::context::program::Program;
-use crate::environment::Environment;
 use crate::error::{self, CliError, Exit};
-use crate::guess::Guess;
-use crate::io::Io;
+use crate::parse::guess::Guess;
+use crate::process::environment::Environment;
+use crate::process::io::Io;
 
 type Runner = fn(&mut Call) -> ScriptRun<'_>;
 
@@ -137,7 +137,7 @@ impl Script {
         let typed: Vec<String> = [self.name.to_owned()].into_iter().chain(typed).collect();
         let has_password = typed.iter().any(|word| word.to_lowercase().contains("password"));
         if let Some(at) = error.hints.iter().position(|hint| *hint == self.hint()).filter(|_| !has_password) {
-            let guess = Guess::of(&crate::tree::full(), &typed);
+            let guess = Guess::of(&crate::parse::tree::full(), &typed);
             let replaced = if guess.hints().is_empty() { at + 1..at + 1 } else { at..at + 1 };
             error.hints.splice(replaced, guess.hints_or_help());
         }
@@ -183,7 +183,7 @@ mod tests {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/image/scripts.txt");
         let linked = std::fs::read_to_string(path).expect("the list exists");
         assert_eq!(linked.lines().collect::<Vec<_>>(), SCRIPTS.map(|script| script.name));
-        let root = crate::tree::full();
+        let root = crate::parse::tree::full();
         for script in SCRIPTS {
             let command =
                 script.command.split(' ').try_fold(&root, |command, word| command.find_subcommand(word));

@@ -10,7 +10,7 @@ use kr_wire::ids::{Uuid, uuid_text};
 use super::call::{Call, ScriptError};
 use super::options::{ScriptOptions, pairs};
 use crate::context::Context;
-use crate::dev_clusters::root;
+use crate::context::dev_clusters::root;
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "cluster-id= t= config= c= add-scram= S= ignore-formatted g standalone s";

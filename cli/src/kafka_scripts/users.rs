@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};
 use super::storage::{ScramFields, edit_format};
-use crate::dev_clusters::root;
+use crate::context::dev_clusters::root;
 
 /// Entities of one type that a call selects.
 pub(super) enum EntityName {

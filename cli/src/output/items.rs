@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::page::PagePart;
 use super::{Incomplete, Item, Page};
-use crate::hint::Target;
+use crate::output::hint::Target;
 
 /// List of items of any type.
 pub(crate) trait AnyItems {

@@ -7,13 +7,18 @@
 mod arrange;
 mod columns;
 mod fields;
+pub(crate) mod hint;
 mod incomplete;
 pub(crate) mod items;
 pub mod json;
 pub mod metrics;
 pub mod options;
 pub mod page;
+pub mod progress;
 pub(crate) mod render;
+pub mod rows;
+pub mod schemas;
+pub(crate) mod severity;
 pub(crate) mod sort;
 pub mod style;
 pub mod table;

@@ -21,7 +21,7 @@ use super::TextStyle;
 use super::escape::escape;
 use super::options::normal;
 use super::sort::compare_texts;
-use crate::hint::{Target, is_advice};
+use crate::output::hint::{Target, is_advice};
 
 /// Maximum number of lines of a row on a terminal.
 const ROW_MAX_LINES: usize = 4;

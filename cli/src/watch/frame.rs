@@ -11,7 +11,7 @@
 
 use console::{measure_text_width, strip_ansi_codes, truncate_str};
 
-use crate::io::Screen as Size;
+use crate::process::io::Screen as Size;
 
 /// Prefix of changed lines.
 const CHANGED: &str = "* ";

@@ -19,8 +19,8 @@ use kr_text::local_time::show_time;
 use crate::commands::{self, Cli};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use crate::io::CapturedOutput;
 use crate::output::Format;
+use crate::process::io::CapturedOutput;
 use events::PreviousItems;
 use frame::Screen;
 use stream::ReplayableInput;
@@ -76,7 +76,7 @@ pub(crate) async fn run(
         };
         tokio::select! {
             () = pause => {}
-            () = crate::signals::interrupted() => {
+            () = crate::process::signals::interrupted() => {
                 if matches!(show, WatchOutput::Screen(_)) {
                     // Further output starts below the `^C` that the terminal shows.
                     context.io.print("\n")?;

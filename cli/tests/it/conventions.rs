@@ -1,6 +1,6 @@
 //! Tests of conventions that all commands share: errors, names of options, sizes, previews and contexts.
 
-use kr::tree;
+use kr::parse::tree;
 use serde_json::Value;
 
 use super::{FakeCluster, Setting, kr_on, kr_with};

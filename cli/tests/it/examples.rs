@@ -6,8 +6,8 @@ use std::path::Path;
 
 use clap::Command;
 use clap::error::ErrorKind;
-use kr::tree;
-use kr::vocabulary::long_names;
+use kr::parse::tree;
+use kr::syntax::vocabulary::long_names;
 use regex::Regex;
 
 /// Splits a command line like a shell, up to the first pipe or redirection.

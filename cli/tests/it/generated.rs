@@ -9,8 +9,8 @@ use std::{env, fs};
 
 use clap::ValueEnum;
 use kr::commands::man;
-use kr::completion_scripts::Shell;
-use kr::schemas;
+use kr::output::schemas;
+use kr::syntax::completion_scripts::Shell;
 
 use super::kr;
 
@@ -67,14 +67,15 @@ fn schemas_are_up_to_date() {
 
 #[test]
 fn completion_scripts_are_up_to_date() {
-    let files =
-        Shell::value_variants().iter().map(|shell| (shell.file().to_owned(), shell.script(kr::tree::full)));
+    let files = Shell::value_variants()
+        .iter()
+        .map(|shell| (shell.file().to_owned(), shell.script(kr::parse::tree::full)));
     check_or_update("completions", &files.collect::<Vec<_>>());
 }
 
 #[test]
 fn manual_pages_are_up_to_date() {
-    let files = man::pages(kr::tree::full()).into_iter().map(|page| (page.file, page.text));
+    let files = man::pages(kr::parse::tree::full()).into_iter().map(|page| (page.file, page.text));
     check_or_update("man", &files.collect::<Vec<_>>());
 }
 
@@ -87,12 +88,12 @@ fn manual_pages_are_printed_and_installed() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("man1").display().to_string();
     assert_eq!(kr(&["man", "--install", &path]).code, 0);
-    assert_eq!(found(Path::new(&path)).len(), man::pages(kr::tree::full()).len());
+    assert_eq!(found(Path::new(&path)).len(), man::pages(kr::parse::tree::full()).len());
 }
 
 #[test]
 fn manual_pages_have_a_description_a_synopsis_and_related_pages() {
-    let pages = man::pages(kr::tree::full());
+    let pages = man::pages(kr::parse::tree::full());
     let read = |file: &str| {
         String::from_utf8_lossy(&pages.iter().find(|page| page.file == file).expect(file).text)
             .replace("\\-", "-")

@@ -56,8 +56,8 @@ use std::collections::VecDeque;
 use std::io::{Cursor, Write};
 use std::sync::{Arc, Mutex};
 
-use kr::ask::AnswerSource;
-use kr::io::Screen;
+use kr::process::ask::AnswerSource;
+use kr::process::io::Screen;
 use kr::{Environment, Io};
 use kr_test_support::fake::FakeCluster;
 use kr_test_support::{clock, machine};

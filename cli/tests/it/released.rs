@@ -2,8 +2,8 @@
 
 use clap::Command;
 use clap::error::ErrorKind;
-use kr::tree;
-use kr::vocabulary::long_names;
+use kr::parse::tree;
+use kr::syntax::vocabulary::long_names;
 
 use crate::vocabulary::find;
 

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use jsonschema::Validator;
-use kr::{schemas, tree};
+use kr::output::schemas;
+use kr::parse::tree;
 use serde_json::Value;
 
 use super::kr;

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use kr::args::GlobalArgs;
-use kr::command_runner::CommandRunner;
+use kr::change::command_runner::CommandRunner;
 use kr::config::Config;
-use kr::environment::Environment;
+use kr::process::environment::Environment;
 use kr_client::Options;
 use kr_client::admin::TopicPartition;
 use kr_devcluster::{Action, Cluster, Remote, Spec, Target, Up, up};

@@ -99,8 +99,8 @@ fn plural_and_short_nouns_are_accepted() {
 #[test]
 fn help_fits_a_screen() {
     const LINES_MAX: usize = 62;
-    let root = kr::tree::full();
-    let leaves = kr::tree::leaves(&root);
+    let root = kr::parse::tree::full();
+    let leaves = kr::parse::tree::leaves(&root);
     let is_everyday =
         |path: &&str| ["topic ", "group ", "partition ", "offset "].iter().any(|noun| path.starts_with(noun));
     let paths = || leaves.iter().filter(|leaf| !leaf.is_hidden).map(|leaf| leaf.path.as_str());
@@ -108,7 +108,7 @@ fn help_fits_a_screen() {
         paths().filter(is_everyday).chain(["", "dev", "doctor", "tui"]).map(|path| format!("{path} --help"));
     let lengths = long.chain(paths().map(|path| format!("{path} -h"))).map(|line| {
         let words: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
-        (kr::help::page(&root, &words, Some(100)).lines().count(), line)
+        (kr::syntax::help::page(&root, &words, Some(100)).lines().count(), line)
     });
     assert_eq!(Vec::from_iter(lengths.filter(|(lines, _)| *lines > LINES_MAX)), []);
 }

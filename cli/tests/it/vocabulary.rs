@@ -1,8 +1,8 @@
 //! Checks over the command tree that each thing has one word, and that released spellings keep working.
 
 use clap::{Arg, Command};
-use kr::tree::{self, Leaf};
-use kr::vocabulary::{DELETE, OPTIONS, long_names};
+use kr::parse::tree::{self, Leaf};
+use kr::syntax::vocabulary::{DELETE, OPTIONS, long_names};
 
 /// Options that look like another spelling of a word, but mean something else.
 const OTHER_MEANINGS: [(&str, &str); 5] = [
@@ -158,7 +158,7 @@ fn help_of_dev_lists_no_option_that_it_cannot_use() {
     let root = tree::full();
     for leaf in shown_leaves(&root).filter(|leaf| leaf.path.starts_with("dev ")) {
         let words: Vec<String> = leaf.path.split(' ').chain(["--help"]).map(str::to_owned).collect();
-        let help = kr::help::page(&root, &words, None);
+        let help = kr::syntax::help::page(&root, &words, None);
         let unused: Vec<&str> = kr::commands::dev::unused_options(&leaf.path)
             .iter()
             .flat_map(|unused| unused.names)

@@ -12,9 +12,9 @@ const DIRECT: [&str; 2] = ["read_to_string(", "read_line("];
 const ALLOWED: [(&str, &str); 11] = [
     ("cli/src/commands/dev/detach.rs", "messages from a supervisor"),
     ("cli/src/commands/migrate/evidence.rs", "/proc/mounts"),
-    ("cli/src/complete/cache.rs", "a cache"),
+    ("cli/src/parse/complete/cache.rs", "a cache"),
     ("cli/src/config/project.rs", "the register of trusted files"),
-    ("cli/src/signals.rs", "/proc/self/status"),
+    ("cli/src/process/signals/mod.rs", "/proc/self/status"),
     ("devcluster/cluster/src/cluster/control.rs", "messages from a supervisor"),
     ("devcluster/cluster/src/os/heap.rs", "/proc/self/smaps"),
     ("devcluster/cluster/src/os/holder.rs", "/proc"),

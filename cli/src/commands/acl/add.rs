@@ -7,7 +7,7 @@ use super::file::read_acls;
 use super::rules::RuleArgs;
 use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
+use crate::output::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -9,7 +9,7 @@ use kr_ops::acl::authorizer::{Authorizer, Resource, knows_subnets};
 use kr_ops::acl::principal;
 
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
+use crate::output::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -2,8 +2,8 @@
 
 use kr_client::admin::Acl;
 
-use crate::cluster_files::load;
 use crate::commands::prelude::*;
+use crate::inputs::cluster_files::load;
 
 /// Returns the ACLs of a file, sorted and without duplicates. The path `-` is standard input.
 pub fn read_acls(path: &str, context: &mut Context) -> Result<Vec<Acl>, CliError> {

@@ -6,8 +6,8 @@ use kr_ops::acl::authorizer::knows_subnets;
 use kr_ops::acl::lint::{AclProblem, findings, missing_topics};
 
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
-use crate::severity::FailOnWarningArgs;
+use crate::output::rows::acl::AclRow;
+use crate::output::severity::FailOnWarningArgs;
 
 /// Arguments of `kr acl lint`.
 #[derive(Debug, Args)]

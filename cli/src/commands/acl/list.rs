@@ -4,7 +4,7 @@ use kr_client::admin::AclFilter;
 
 use super::rules::{FilterArgs, Pattern};
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
+use crate::output::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

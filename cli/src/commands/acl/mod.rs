@@ -13,7 +13,7 @@ use kr_client::admin::Acl;
 use kr_ops::send::{Sent, Target};
 
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
+use crate::output::rows::acl::AclRow;
 
 /// Verbs of `kr acl`.
 #[derive(Debug, Subcommand)]

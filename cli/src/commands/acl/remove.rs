@@ -5,7 +5,7 @@ use kr_client::admin::{Acl, AclFilter};
 use super::rules::{FilterArgs, Pattern};
 use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
+use crate::output::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -5,7 +5,7 @@ use kr_ops::acl::access::{Access, who_can};
 use kr_ops::acl::authorizer::{Authorizer, Resource, knows_subnets};
 
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
+use crate::output::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -23,9 +23,9 @@ use kr_ops::send::validate;
 use kr_text::size::parse_bytes;
 
 use crate::change::Reviewed;
-use crate::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
-use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
+use crate::context::cluster_identity::cluster_identity;
+use crate::inputs::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
 
 const EXAMPLES: &str = "\
 Examples:

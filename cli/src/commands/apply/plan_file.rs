@@ -6,7 +6,7 @@ use kr_ops::apply::saved::SavedPlan;
 use kr_text::shell;
 
 use crate::commands::prelude::*;
-use crate::input::read_text;
+use crate::inputs::files::read_text;
 
 /// Reads a saved plan; `-` is standard input.
 pub fn read(path: &Path, context: &mut Context) -> Result<SavedPlan, CliError> {

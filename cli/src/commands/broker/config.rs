@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigOp, ConfigTarget};
 use kr_wire::ids::NodeId;
 
+use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_value};
+use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::{PairFileArgs, edits, key_value};
-use crate::resource_configs::{get, set};
-use crate::selection::brokers::BrokerSet;
+use crate::inputs::selection::brokers::BrokerSet;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -9,7 +9,7 @@ use kr_ops::send::Target;
 use kr_text::list::comma_separated;
 
 use crate::commands::prelude::*;
-use crate::selection::brokers::BrokerSet;
+use crate::inputs::selection::brokers::BrokerSet;
 
 /// Arguments of `kr broker demote`.
 #[derive(Debug, Args)]

@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 
 use super::list::BrokerRow;
 use crate::commands::prelude::*;
-use crate::selection::brokers::BrokerSet;
+use crate::inputs::selection::brokers::BrokerSet;
 
 /// Arguments of `kr broker describe`.
 #[derive(Debug, Args)]

@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::commands::prelude::*;
-use crate::warnings::warn_without_controller;
+use crate::context::warnings::warn_without_controller;
 
 /// Maximum time to wait for the release of a broker.
 const BROKER_WAIT: Duration = Duration::from_secs(2);

@@ -3,9 +3,9 @@
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_wire::ids::NodeId;
 
+use crate::change::resource_configs::pairs::{edits, key_value};
+use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::{edits, key_value};
-use crate::resource_configs::{get, set};
 
 /// Log levels that brokers accept.
 const LEVELS: [&str; 6] = ["FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"];

@@ -6,8 +6,8 @@ use kr_client::admin::{ConfigEdit, ConfigTarget};
 use kr_text::duration::parse_with_unit;
 
 use super::list::describe_subscriptions;
+use crate::change::resource_configs::set;
 use crate::commands::prelude::*;
-use crate::resource_configs::set;
 
 /// Configs of a subscription.
 const KEYS: [&str; 3] = ["interval.ms", "match", "metrics"];

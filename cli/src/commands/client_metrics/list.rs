@@ -3,8 +3,8 @@
 use kr_client::admin::ConfigTarget;
 use kr_client::{Error, ErrorCode};
 
+use crate::change::resource_configs::get;
 use crate::commands::prelude::*;
-use crate::resource_configs::get;
 
 /// Arguments of `kr client-metrics describe`.
 #[derive(Debug, Args)]

@@ -5,8 +5,8 @@ use kr_client::admin::Node;
 use kr_kafka::features::METADATA_VERSION;
 
 use crate::commands::prelude::*;
-use crate::rows::feature_range::{FeatureRange, ranges};
-use crate::warnings::note_unknown_registrations;
+use crate::context::warnings::note_unknown_registrations;
+use crate::output::rows::feature_range::{FeatureRange, ranges};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -3,9 +3,9 @@
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_ops::config::entity::Entity;
 
+use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_value};
+use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::{PairFileArgs, edits, key_value};
-use crate::resource_configs::{get, set};
 
 const EXAMPLES: &str = "\
 Examples:

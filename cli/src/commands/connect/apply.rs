@@ -7,7 +7,7 @@ use kr_ops::connectors::ConnectorAction;
 use super::outcome::{Plan, WaitingChangeArgs};
 use super::row::parse_name;
 use crate::commands::prelude::*;
-use crate::input::read_properties;
+use crate::inputs::files::read_properties;
 
 const EXAMPLES: &str = "\
 Examples:

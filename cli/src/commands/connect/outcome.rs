@@ -7,8 +7,8 @@ use kr_ops::connectors::{ConnectorAction, ConnectorSteps};
 use kr_text::shell::operand;
 
 use super::row::StateFields;
+use crate::change::connectors;
 use crate::commands::prelude::*;
-use crate::connector_change;
 
 /// Options of the changes that take effect after the worker's answer.
 #[derive(Debug, Args)]
@@ -205,8 +205,7 @@ impl Plan {
         };
         let reviewed = change::review(context, Change::Connectors(steps).into()).await?;
         change::carry_out(context, &reviewed, change, &mut report, async |context, report| {
-            connector_change::send(context, connect, &actions, report, |row, name| row.connector == name)
-                .await
+            connectors::send(context, connect, &actions, report, |row, name| row.connector == name).await
         })
         .await?;
         Ok(report)

@@ -8,7 +8,7 @@ use kr_records::console::{Formatter, Properties};
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
-use crate::record_options::console::{ConsoleProperties, PropertyNames};
+use crate::inputs::record_options::console::{ConsoleProperties, PropertyNames};
 
 const NAMES: PropertyNames = PropertyNames {
     from_any_source: &["session.timeout.ms", "max.poll.interval.ms"],

@@ -10,7 +10,7 @@ use kr_records::schemas::{DecoderOptions, RecordDecoder, RecordField};
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
-use crate::record_options::schemas::DecodeFlags;
+use crate::inputs::record_options::schemas::DecodeFlags;
 
 /// Returns true if `--decode` refers to Kafka's internal records and not to schemas.
 pub fn is_internal(args: &ConsumeArgs, topics: &[Arc<str>]) -> bool {

@@ -1,7 +1,7 @@
 //! `kr consume` reads to the log end offsets at its start, or continues with `-F`. `kr tail` prints the last 10 records
 //! and follows.
 //!
-//! `-g` joins a group; offsets are committed only with `--commit`. [`crate::record_options::window`] parses start and end positions,
+//! `-g` joins a group; offsets are committed only with `--commit`. [`crate::inputs::record_options::window`] parses start and end positions,
 //! [`layout`] selects the text form, and [`run`] contains the main loop.
 //! [`latest`] finds the newest record of each key, [`partitions`] selects partitions, and [`notices`] says what is left out.
 //! [`decoding`] selects the schemas of keys and values. [`share`] supports share groups, whose records are acknowledged individually.
@@ -34,11 +34,11 @@ use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
-use crate::record_options::partitioner::PartitionerArg;
-use crate::record_options::schemas::{HEADING, RecordSchemaArgs};
-use crate::record_options::window::{self, Until, Window};
-use crate::record_options::{filter, number};
-use crate::selection::topics::TopicSelection;
+use crate::inputs::record_options::partitioner::PartitionerArg;
+use crate::inputs::record_options::schemas::{HEADING, RecordSchemaArgs};
+use crate::inputs::record_options::window::{self, Until, Window};
+use crate::inputs::record_options::{filter, number};
+use crate::inputs::selection::topics::TopicSelection;
 use partitions::{PartitionSelection, SizedTopic};
 use run::{EndReason, Run};
 
@@ -388,11 +388,11 @@ async fn read_without_group(
         };
         let found = tokio::select! {
             found = newest::find(client, &plans, count, &options, select) => found?,
-            () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
+            () = crate::process::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
         let is_enough = tokio::select! {
             is_enough = run.print_newest(&found.records, context) => is_enough?,
-            () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
+            () = crate::process::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
         // A run that follows reports these errors when the partition remains unavailable.
         for (partition, error) in found.lost.iter().filter(|_| is_enough || !args.follow) {
@@ -416,7 +416,7 @@ async fn read_without_group(
         let consumer = Consumer::new(client, options.clone());
         plans = tokio::select! {
             plans = latest::narrow(consumer, plans, args.shows_null, run, context) => plans?,
-            () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
+            () = crate::process::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
     }
     let mut consumer = Consumer::new(client, options);

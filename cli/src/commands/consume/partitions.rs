@@ -10,7 +10,7 @@ use kr_wire::ids::PartitionId;
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
-use crate::record_options::window::{Until, Window};
+use crate::inputs::record_options::window::{Until, Window};
 
 /// Name of a topic with its number of partitions.
 pub type SizedTopic = (Arc<str>, usize);

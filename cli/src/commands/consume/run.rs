@@ -19,7 +19,7 @@ use super::layout::output_error;
 use super::notices;
 use super::partitions::PartitionSelection;
 use crate::commands::prelude::*;
-use crate::signals;
+use crate::process::signals;
 
 /// Interval between offset commits.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(5);

@@ -18,7 +18,7 @@ use super::ConsumeArgs;
 use super::layout::output_error;
 use super::run::{EndReason, Run};
 use crate::commands::prelude::*;
-use crate::signals;
+use crate::process::signals;
 
 /// Time without records after which a run without `--follow` ends; enough for several fetches.
 const QUIET: Duration = Duration::from_secs(2);

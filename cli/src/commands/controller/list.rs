@@ -5,8 +5,8 @@ use kr_kafka::profile::MetadataStore;
 use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
-use crate::rows::feature_range::{FeatureRange, ranges};
-use crate::warnings::note_unknown_registrations;
+use crate::context::warnings::note_unknown_registrations;
+use crate::output::rows::feature_range::{FeatureRange, ranges};
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct ControllerRow {

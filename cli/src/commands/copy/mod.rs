@@ -15,11 +15,11 @@ use kr_ops::observer::Observer;
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::rate::{Rate, parse_rate};
 
-use crate::cluster_identity::cluster_identity;
+use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
-use crate::record_options::compression::Compression;
-use crate::resource_configs::pairs::{refuse_conflicts, topic_config};
-use crate::selection::topics::TopicSelection;
+use crate::context::cluster_identity::cluster_identity;
+use crate::inputs::record_options::compression::Compression;
+use crate::inputs::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -19,7 +19,7 @@ use kr_text::wildcard;
 
 use super::CopyArgs;
 use crate::commands::prelude::*;
-use crate::record_options::{filter, window};
+use crate::inputs::record_options::{filter, window};
 
 /// Time for which a copy waits for open transactions, unless `--timeout` sets another. Kafka Streams commits every 100 ms.
 const TRANSACTION_WAIT: Duration = Duration::from_secs(10);

@@ -22,9 +22,9 @@ use serde_json::Value;
 use super::log_file::{FileKind, LogFile};
 use super::{DecodeArgs, entries};
 use crate::commands::prelude::*;
-use crate::record_options::filter;
-use crate::record_options::schemas::DecodeFlags;
-use crate::record_options::window::{self, Until, Window};
+use crate::inputs::record_options::filter;
+use crate::inputs::record_options::schemas::DecodeFlags;
+use crate::inputs::record_options::window::{self, Until, Window};
 
 const READ_BUFFER_BYTES: usize = 256 * 1024;
 

@@ -17,7 +17,7 @@ use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use super::DecodeArgs;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
-use crate::record_options::window::{self, Until, Window};
+use crate::inputs::record_options::window::{self, Until, Window};
 
 /// Name of the log as a topic.
 pub(super) const TOPIC: &str = "__cluster_metadata";
@@ -78,7 +78,7 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
     };
     let exit = tokio::select! {
         read = print_records(&client, leader, from, until, bounds, context) => read.map(|()| Exit::DONE)?,
-        () = crate::signals::interrupted() => Exit::INTERRUPTED,
+        () = crate::process::signals::interrupted() => Exit::INTERRUPTED,
     };
     context.io.flush()?;
     Ok(exit)

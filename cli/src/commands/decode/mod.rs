@@ -15,7 +15,7 @@ use kr_records::decode::TOPICS;
 
 use self::log_file::FileKind;
 use crate::commands::prelude::*;
-use crate::record_options::schemas::RecordSchemaArgs;
+use crate::inputs::record_options::schemas::RecordSchemaArgs;
 
 /// Heading of the options that only files take.
 const FILES: &str = "Files";

@@ -10,7 +10,7 @@ use kr_ops::acl::principal;
 
 use super::clusters::{WhichArgs, existing};
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
+use crate::output::rows::acl::AclRow;
 
 const EXAMPLES: &str = "\
 Examples:

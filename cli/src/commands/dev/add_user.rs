@@ -6,7 +6,7 @@ use kr_devcluster::{NodeView, SecureMode, add_user, is_valid_name, write_strimzi
 
 use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running};
 use crate::commands::prelude::*;
-use crate::dev_clusters::up_error;
+use crate::context::dev_clusters::up_error;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -11,7 +11,7 @@ use kr_text::wildcard;
 
 use super::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
-use crate::severity::FailOnWarningArgs;
+use crate::output::severity::FailOnWarningArgs;
 
 const EXAMPLES: &str = "\
 Examples:

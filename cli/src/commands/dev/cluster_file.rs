@@ -26,10 +26,10 @@ use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use super::clusters::{existing, remote};
 use super::down::wait_until_gone;
 use super::test_data;
-use crate::cluster_files::{first_names, load_to_copy, passwords};
 use crate::commands::prelude::*;
-use crate::dev_clusters::{cluster_directory, up_error};
-use crate::signals::Signals;
+use crate::context::dev_clusters::{cluster_directory, up_error};
+use crate::inputs::cluster_files::{first_names, load_to_copy, passwords};
+use crate::process::signals::Signals;
 
 /// Cluster files of a new or running cluster.
 #[derive(Clone, Debug, Default, Args)]

@@ -9,8 +9,8 @@ use crate::commands::prelude::*;
 use crate::config::dev_login::DEFAULT_NAME;
 pub(super) use crate::config::dev_login::NAME_VARIABLE;
 use crate::config::{Config, ValueSource};
-use crate::dev_clusters::cluster_directory;
-use crate::signals::Signals;
+use crate::context::dev_clusters::cluster_directory;
+use crate::process::signals::Signals;
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
 pub const READY_TIMEOUT: Duration = Duration::from_secs(60);

@@ -7,7 +7,7 @@ use kr_interchange::{Container, InterchangeError, ready_lines};
 
 use super::foreign_settings::{ForeignSettingsArgs, report, settings_error, variables};
 use crate::commands::prelude::*;
-use crate::dev_clusters::root;
+use crate::context::dev_clusters::root;
 
 /// Reads the variables, and the files of `--server-properties`. The files are removed from the options, which would skip
 /// their listeners and ids.

@@ -22,7 +22,7 @@ use super::launch::{Launch, abandon, serve, start};
 use super::ready::ReadyCluster;
 use super::transfer::interchange_error;
 use crate::context::Context;
-use crate::dev_clusters::{cluster_directory, remove_leftovers, root, up_error};
+use crate::context::dev_clusters::{cluster_directory, remove_leftovers, root, up_error};
 use crate::error::{CliError, Exit};
 use crate::output::json;
 

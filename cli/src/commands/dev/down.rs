@@ -6,10 +6,10 @@ use kr_devcluster::ClusterDir;
 
 use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::args::ConfirmArgs;
+use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
-use crate::confirm::{Question, confirm};
-use crate::dev_clusters::root;
+use crate::context::dev_clusters::root;
 
 /// Maximum time for the cluster process to exit after its final message.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(10);

@@ -7,7 +7,7 @@ use kr_text::shell::quoted;
 
 use super::clusters::{NAME_VARIABLE, WhichArgs, existing};
 use crate::commands::prelude::*;
-use crate::dev_clusters::up_error;
+use crate::context::dev_clusters::up_error;
 
 /// Variable with options for the JVM of Kafka's tools.
 const JAVA_OPTIONS: &str = "KAFKA_OPTS";

@@ -15,7 +15,7 @@ use kr_devcluster::{Cluster, ClusterStatus, End};
 use crate::context::Context;
 use crate::error::Exit;
 use crate::output::escape::escape;
-use crate::signals::Signals;
+use crate::process::signals::Signals;
 
 /// Interval between updates.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);

@@ -14,7 +14,7 @@ use super::shape_args::{ProfileArg, ShapeArgs, note_retention, note_unused_prope
 use super::transfer::{interchange_error, with_progress};
 use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
-use crate::dev_clusters::{remove_leftovers, root};
+use crate::context::dev_clusters::{remove_leftovers, root};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -14,11 +14,11 @@ use super::shape_args::ShapeArgs;
 use super::transfer::{interchange_error, with_progress};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
-use crate::dev_clusters::{
+use crate::context::dev_clusters::{
     NAME_SUFFIX, cluster_directory, ensure_writable_root, remove_leftovers, root, start_temporary,
     temporary_name, up_error,
 };
-use crate::signals::Signals;
+use crate::process::signals::Signals;
 
 /// Maximum time for the replicas of a cluster from a snapshot to get in sync before it counts as ready.
 const ISR_PATIENCE: Duration = Duration::from_secs(10);

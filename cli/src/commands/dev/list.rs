@@ -3,7 +3,7 @@
 use kr_devcluster::ClusterDir;
 
 use crate::commands::prelude::*;
-use crate::dev_clusters::root;
+use crate::context::dev_clusters::root;
 
 /// A cluster of this user.
 #[derive(Debug, Serialize, JsonSchema)]

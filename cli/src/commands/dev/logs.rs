@@ -7,9 +7,9 @@ use kr_devcluster::{LogLine, LogReader, REQUESTS_LOG, SUPERVISOR, State, node_lo
 
 use super::clusters::{WhichArgs, existing};
 use crate::commands::prelude::*;
-use crate::hint::Target;
+use crate::inputs::selection::brokers::BrokerSet;
 use crate::output::escape::escape;
-use crate::selection::brokers::BrokerSet;
+use crate::output::hint::Target;
 
 /// Interval between checks for new lines.
 const POLL: Duration = Duration::from_millis(100);

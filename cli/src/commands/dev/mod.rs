@@ -51,7 +51,7 @@ use kr_devcluster::{Action, DiskFault};
 
 use self::shape_args::ShapeArgs;
 use crate::commands::prelude::*;
-use crate::dev_clusters::ClusterFromMetadata;
+use crate::context::dev_clusters::ClusterFromMetadata;
 use clusters::NameArgs;
 use process::{FaultArgs, NodesArgs};
 

@@ -7,8 +7,8 @@ use super::set_option::{self, Property};
 use super::shape_args::note_unused_properties;
 use super::up::register_context;
 use crate::args::ConfirmArgs;
+use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
-use crate::confirm::{Question, confirm};
 
 const ADD_EXAMPLES: &str = "\
 Examples:

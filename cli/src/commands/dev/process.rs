@@ -10,7 +10,7 @@ use kr_text::size::human_bytes;
 use super::clusters::{WhichArgs, ready_timeout, remote_error, running};
 use super::status::{offline_partitions, show_end, warn_of_offline_partitions};
 use crate::commands::prelude::*;
-use crate::selection::brokers::BrokerSet;
+use crate::inputs::selection::brokers::BrokerSet;
 
 /// Help of an argument that takes targets.
 pub(super) const TARGET_HELP: &str = "Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, \

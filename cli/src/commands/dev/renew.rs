@@ -7,7 +7,7 @@ use kr_devcluster::{SecurityDir, renew_certificate};
 use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running};
 use super::security_args::{DefectArg, warn_of_wrong_certificate};
 use crate::commands::prelude::*;
-use crate::dev_clusters::up_error;
+use crate::context::dev_clusters::up_error;
 
 const EXAMPLES: &str = "\
 Examples:

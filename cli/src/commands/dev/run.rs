@@ -27,7 +27,7 @@ use super::shape_args::ShapeArgs;
 use crate::config::forget_dev_context;
 use crate::context::Context;
 use crate::error::{CliError, Exit, report};
-use crate::signals::{CommandSignals, Received};
+use crate::process::signals::{CommandSignals, Received};
 
 /// Exit code if the command exists but cannot be executed, as in a shell.
 const NOT_EXECUTABLE: Exit = Exit(126);

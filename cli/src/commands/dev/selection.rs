@@ -6,7 +6,7 @@ use kr_devcluster::{ClusterDir, State, is_localhost};
 use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::ChosenContext;
-use crate::dev_clusters::{cluster_directory, root};
+use crate::context::dev_clusters::{cluster_directory, root};
 
 const LIST_HINT: &str = "list local clusters with `kr dev list`";
 

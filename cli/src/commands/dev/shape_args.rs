@@ -14,7 +14,7 @@ use super::registry_args::RegistryArgs;
 use super::security_args::SecurityArgs;
 use super::set_option::{self, Property};
 use crate::commands::prelude::*;
-use crate::selection::brokers::BrokerSet;
+use crate::inputs::selection::brokers::BrokerSet;
 
 /// Property that a cluster from an import or a snapshot sets to a long time, so that it keeps old records.
 const RETENTION_CHECK: &str = "log.retention.check.interval.ms";

@@ -14,9 +14,9 @@ use super::shape_args::ShapeArgs;
 use super::transfer::{interchange_error, with_progress};
 use super::up::{self, UpArgs};
 use crate::args::ConfirmArgs;
+use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
-use crate::confirm::{Question, confirm};
-use crate::dev_clusters::{cluster_directory, root};
+use crate::context::dev_clusters::{cluster_directory, root};
 
 /// Maximum time to look for groups with members before a snapshot.
 const GROUPS_TIMEOUT: Duration = Duration::from_secs(2);

@@ -16,11 +16,11 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
 use crate::args::GlobalArgs;
-use crate::ask::Terminal;
 use crate::commands::prelude::*;
 use crate::config::Config;
 use crate::config::dev_login::admin_of;
-use crate::io::{CapturedOutput, Io};
+use crate::process::ask::Terminal;
+use crate::process::io::{CapturedOutput, Io};
 
 /// Fails if a record file cannot be opened.
 pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
@@ -165,7 +165,7 @@ async fn run_nested(
     let mut inner = Context::new(context.program, global, config, context.environment.clone(), io);
     inner.known_options = options;
     // `kr dev` handles signals itself.
-    crate::signals::stop_handling();
+    crate::process::signals::stop_handling();
     let outcome = (context.program.run_nested)(words, &mut inner).await;
     messages.text().lines().for_each(|line| context.warn(line));
     outcome

@@ -11,7 +11,7 @@ use super::selector_args::{SelectorArgs, parse_api};
 use super::trace_text::TraceText;
 use super::up::report_ready;
 use crate::commands::prelude::*;
-use crate::signals;
+use crate::process::signals;
 
 const EXAMPLES: &str = "\
 Examples:

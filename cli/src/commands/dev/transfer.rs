@@ -7,8 +7,8 @@ use kr_interchange::{InterchangeError, Transfer};
 
 use super::clusters::take_signals;
 use crate::commands::prelude::*;
-use crate::dev_clusters::up_error;
-use crate::progress::Progress;
+use crate::context::dev_clusters::up_error;
+use crate::output::progress::Progress;
 
 /// Interval between two updates of the progress.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(200);

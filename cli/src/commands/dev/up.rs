@@ -20,7 +20,7 @@ use super::shape_args::ShapeArgs;
 use super::status::warn_of_offline_partitions;
 use crate::commands::prelude::*;
 use crate::config::register_dev_context;
-use crate::dev_clusters::{remove_leftovers, up_error};
+use crate::context::dev_clusters::{remove_leftovers, up_error};
 use crate::output::json;
 
 /// Arguments of `kr dev up`.

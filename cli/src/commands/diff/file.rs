@@ -9,8 +9,8 @@ use kr_ops::manifest::plan::{Change, Difference, PlanOptions, plan};
 use kr_ops::observer::warn_each;
 
 use super::DiffArgs;
-use crate::cluster_files::{load_sections, require_complete};
 use crate::commands::prelude::*;
+use crate::inputs::cluster_files::{load_sections, require_complete};
 
 /// Returns the differences, and the parts that could not be compared.
 pub(super) async fn compare(

@@ -15,11 +15,11 @@ use kr_ops::facts::{Reading, Wanted};
 use self::overview::Overview;
 use self::rows::{CheckRow, DoctorSummary, FindingRow};
 use crate::commands::prelude::*;
+use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
 use crate::output::Format;
 use crate::output::metrics::{Metrics, lower_bound};
-use crate::rows::cause::CauseRow;
-use crate::severity::severity_parser;
-use crate::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::output::rows::cause::CauseRow;
+use crate::output::severity::severity_parser;
 
 const EXAMPLES: &str = "Examples:
   kr doctor

@@ -2,7 +2,7 @@
 
 use super::rows::FindingRow;
 use crate::commands::prelude::*;
-use crate::rows::cause::{self, CauseRow};
+use crate::output::rows::cause::{self, CauseRow};
 
 /// Number of findings of one check that get a row each.
 const ROWS_MAX: usize = 3;

@@ -6,8 +6,8 @@ use kr_kafka::finding::Severity;
 use schemars::{Schema, SchemaGenerator};
 
 use crate::commands::prelude::*;
-use crate::rows::cause::CauseRow;
-use crate::severity::severity_cell;
+use crate::output::rows::cause::CauseRow;
+use crate::output::severity::severity_cell;
 
 /// Severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]

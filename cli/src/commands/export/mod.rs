@@ -5,8 +5,8 @@
 use kr_ops::export::{Export, read};
 use kr_ops::manifest::{Scope, Section, Selector, write};
 
-use crate::cluster_files::{SectionArgs, first_names};
 use crate::commands::prelude::*;
+use crate::inputs::cluster_files::{SectionArgs, first_names};
 use crate::output::json;
 
 const EXAMPLES: &str = "\

@@ -10,8 +10,8 @@ use kr_ops::change::FeatureLevel;
 use kr_ops::review::features::keep_min_isr;
 
 use super::{feature_level, format_level, release};
+use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::refuse_conflicts;
 
 /// Which levels.
 #[derive(Debug, Args)]

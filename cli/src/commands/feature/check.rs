@@ -6,7 +6,7 @@ use kr_kafka::features::METADATA_VERSION;
 
 use super::{format_level, release};
 use crate::commands::prelude::*;
-use crate::warnings::note_unknown_registrations;
+use crate::context::warnings::note_unknown_registrations;
 
 /// Arguments of `kr feature check`.
 #[derive(Debug, Args)]

@@ -4,9 +4,9 @@
 use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigTarget};
 use kr_ops::config::key_change::KeyChange;
 
+use crate::change::resource_configs::edit::{self, ConfigChangeRow};
+use crate::change::resource_configs::pairs::{edits, key_value};
 use crate::commands::prelude::*;
-use crate::resource_configs::edit::{self, ConfigChangeRow};
-use crate::resource_configs::pairs::{edits, key_value};
 
 /// Verbs of `kr group config`.
 #[derive(Debug, Subcommand)]

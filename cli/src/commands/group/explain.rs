@@ -21,9 +21,9 @@ use serde::Serialize;
 use super::select::GroupSelection;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
+use crate::output::rows::lag::LagFields;
+use crate::output::schemas::published;
 use crate::output::{Item, Page};
-use crate::rows::lag::LagFields;
-use crate::schemas::published;
 
 const EXAMPLES: &str = "\
 Examples:

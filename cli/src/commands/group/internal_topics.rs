@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use kr_ops::group::changeable;
 use kr_ops::group::internal_topics::internal_topics;
 
+use crate::change::topic_deletion::{self, TopicDeletion};
 use crate::commands::prelude::*;
-use crate::selection::names::GroupNames;
-use crate::selection::topics::TopicSelection;
-use crate::topic_deletion::{self, TopicDeletion};
+use crate::inputs::selection::names::GroupNames;
+use crate::inputs::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -15,10 +15,10 @@ use kr_wire::ids::Offset;
 
 use super::select::{GroupSelection, Pattern};
 use crate::commands::prelude::*;
+use crate::inputs::selection::names::GroupNames;
+use crate::inputs::selection::topics::TopicSelection;
 use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
-use crate::rows::lag::{self, LagFields, lag_cell};
-use crate::selection::names::GroupNames;
-use crate::selection::topics::TopicSelection;
+use crate::output::rows::lag::{self, LagFields, lag_cell};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -12,7 +12,7 @@ use kr_wire::ids::NodeId;
 use super::select::Pattern;
 use crate::args::{candidates, one_of};
 use crate::commands::prelude::*;
-use crate::rows::lag::LagFields;
+use crate::output::rows::lag::LagFields;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -22,7 +22,7 @@ pub(super) mod select;
 mod topology;
 
 use crate::commands::prelude::*;
-use crate::selection::names::GroupNames;
+use crate::inputs::selection::names::GroupNames;
 
 /// Verbs of `kr group`.
 #[derive(Debug, Subcommand)]

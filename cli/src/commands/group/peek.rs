@@ -17,8 +17,8 @@ use kr_wire::ids::Offset;
 use serde_json::Value;
 
 use crate::commands::prelude::*;
+use crate::inputs::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs};
 use crate::output::Format;
-use crate::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -6,8 +6,8 @@ use kr_client::admin::GroupListing;
 use regex::Regex;
 
 use crate::commands::prelude::*;
-use crate::selection::names::GroupNames;
-use crate::selection::topics::Selected;
+use crate::inputs::selection::names::GroupNames;
+use crate::inputs::selection::topics::Selected;
 
 /// Groups by name or pattern.
 #[derive(Clone, Debug, Default, Args)]

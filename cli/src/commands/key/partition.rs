@@ -4,8 +4,8 @@ use kr_client::produce::partitioner::Partitioner;
 use kr_records::number::NumberType;
 
 use crate::commands::prelude::*;
-use crate::record_options::number::{stored_key, type_parser};
-use crate::record_options::partitioner::PartitionerArg;
+use crate::inputs::record_options::number::{stored_key, type_parser};
+use crate::inputs::record_options::partitioner::PartitionerArg;
 
 /// Arguments of `kr key partition`.
 #[derive(Debug, Args)]

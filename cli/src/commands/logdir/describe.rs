@@ -4,7 +4,7 @@ use kr_text::size::human_bytes;
 
 use super::{describe_directories, failures};
 use crate::commands::prelude::*;
-use crate::selection::brokers::BrokerSet;
+use crate::inputs::selection::brokers::BrokerSet;
 
 /// Arguments of `kr logdir describe`.
 #[derive(Debug, Args)]

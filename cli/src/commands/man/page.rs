@@ -4,8 +4,8 @@ use clap::Command;
 use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
-use crate::help::is_prose;
-use crate::split_line::SplitLine;
+use crate::syntax::help::is_prose;
+use crate::syntax::split_line::SplitLine;
 
 /// Sections of kr(1), each with its terms and their meanings.
 const REFERENCE: [(&str, &[(&str, &str)]); 3] = [

@@ -13,7 +13,7 @@ use super::report::{self, CheckResult, Form};
 use super::route::note_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
-use crate::severity::severity_parser;
+use crate::output::severity::severity_parser;
 
 const EXAMPLES: &str = "Examples:
   kr migrate check --sample

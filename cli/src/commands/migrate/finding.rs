@@ -8,7 +8,7 @@ use kr_migrate::phase::{ProgressCheck, ProgressRule};
 use kr_migrate::timeline::Step;
 
 use crate::commands::prelude::*;
-use crate::severity::severity_cell;
+use crate::output::severity::severity_cell;
 
 /// Maximum number of findings per check in a table. JSON output contains all of them.
 const SHOWN: usize = 5;

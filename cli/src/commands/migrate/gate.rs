@@ -12,7 +12,7 @@ use super::inputs::InputArgs;
 use super::state::StateReader;
 use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
-use crate::severity::severity_parser;
+use crate::output::severity::severity_parser;
 
 const HELP: &str =
     "A condition that cannot be checked counts as failed. The check needs ZooKeeper, a broker and the controllers, and for

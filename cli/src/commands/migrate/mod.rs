@@ -41,7 +41,7 @@ mod zookeeper;
 
 use self::folder::Reach;
 use crate::commands::prelude::*;
-use crate::dev_clusters::ClusterFromMetadata;
+use crate::context::dev_clusters::ClusterFromMetadata;
 
 /// Verbs of `kr migrate`: those that every migration needs, then the others.
 #[derive(Debug, Subcommand)]

@@ -15,8 +15,8 @@ use super::finding::note_skipped;
 use super::inputs::InputArgs;
 use super::report::{self, CheckResult, Form, Target};
 use crate::commands::prelude::*;
-use crate::severity::severity_cell;
-use crate::severity::severity_parser;
+use crate::output::severity::severity_cell;
+use crate::output::severity::severity_parser;
 
 const HELP: &str = "Each run creates a folder in DIR, named after the time in UTC:
   zookeeper.json.gz  the content of ZooKeeper, as from `kr migrate export`; contains credentials

@@ -20,7 +20,7 @@ use super::properties::PropertiesArgs;
 use super::route::note_route;
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
-use crate::severity::severity_cell;
+use crate::output::severity::severity_cell;
 
 const EXAMPLES: &str = "Examples:
   kr migrate post migration

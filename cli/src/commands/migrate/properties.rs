@@ -14,7 +14,7 @@ use super::files::expand;
 use crate::commands::prelude::*;
 use crate::config::paths::PathBase;
 use crate::config::providers::{self, Providers};
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 
 /// Files with the settings of the nodes.
 #[derive(Debug, Args)]

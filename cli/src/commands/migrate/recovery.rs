@@ -11,8 +11,8 @@ use kr_rehearsal::{Distribution, FIRST_PORT};
 
 use super::rehearsal_error::rehearsal_error;
 use crate::commands::prelude::*;
-use crate::dev_clusters::start_temporary;
-use crate::signals::Signals;
+use crate::context::dev_clusters::start_temporary;
+use crate::process::signals::Signals;
 
 const HELP: &str = "Three brokers run on this machine for each kind of cluster, one cluster after the other. In each round, the active
 controller is killed, then a partition leader. The time without a controller ends when a new topic gets a leader, the

@@ -3,7 +3,7 @@
 use kr_rehearsal::Error;
 
 use crate::commands::prelude::*;
-use crate::dev_clusters::up_error;
+use crate::context::dev_clusters::up_error;
 
 /// Converts an error of a rehearsal.
 pub(super) fn rehearsal_error(error: Error) -> CliError {

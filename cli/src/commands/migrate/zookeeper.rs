@@ -20,7 +20,7 @@ use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::config::secrets::SecretReference;
 use crate::config::{SecretResolver, jvm};
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 
 /// Interval between progress messages without a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);

@@ -13,8 +13,8 @@ use kr_wire::ids::{LeaderEpoch, PartitionId};
 
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
-use crate::rows::partition::PartitionRow;
-use crate::warnings::warn_of;
+use crate::context::warnings::warn_of;
+use crate::output::rows::partition::PartitionRow;
 
 const EXAMPLES: &str = "\
 Examples:

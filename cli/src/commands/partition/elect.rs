@@ -17,7 +17,7 @@ use serde::Deserialize;
 
 use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
-use crate::input::read_text;
+use crate::inputs::files::read_text;
 
 const EXAMPLES: &str = "\
 Examples:

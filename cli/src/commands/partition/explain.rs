@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use super::describe::table as replica_table;
 use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
-use crate::warnings::warn_of;
+use crate::context::warnings::warn_of;
 
 /// Maximum number of partitions to explain if none were specified, because many usually have the same cause.
 const EXPLAINED_MAX: usize = 20;

@@ -9,10 +9,10 @@ use kr_ops::topic::health::HealthFacts;
 use kr_ops::topic::measure::Ends;
 
 use crate::commands::prelude::*;
-use crate::rows::partition::{PartitionRow, partitions_table};
-use crate::selection::health::HealthArgs;
-use crate::selection::topics::TopicSelection;
-use crate::warnings::warn_without_controller;
+use crate::context::warnings::warn_without_controller;
+use crate::inputs::selection::health::HealthArgs;
+use crate::inputs::selection::topics::TopicSelection;
+use crate::output::rows::partition::{PartitionRow, partitions_table};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -25,10 +25,10 @@ use kr_text::shell::operand;
 use kr_text::size::{human_bytes, parse_bytes};
 
 use crate::commands::prelude::*;
-use crate::record_options::compression::Compression;
-use crate::record_options::console::ConsoleProperties;
-use crate::record_options::producer::{self, AcksArg, ProducerChoices};
-use crate::signals;
+use crate::inputs::record_options::compression::Compression;
+use crate::inputs::record_options::console::ConsoleProperties;
+use crate::inputs::record_options::producer::{self, AcksArg, ProducerChoices};
+use crate::process::signals;
 
 /// Limits of a run for which the user has named none. A fast cluster would otherwise fill a small disk.
 const DEFAULT_LIMITS: LoadLimits =

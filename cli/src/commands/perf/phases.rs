@@ -13,8 +13,8 @@ use kr_wire::fetch::IsolationLevel;
 
 use super::{PerfArgs, Phase, report};
 use crate::commands::prelude::*;
-use crate::progress::StatusLine;
-use crate::signals;
+use crate::output::progress::StatusLine;
+use crate::process::signals;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -10,8 +10,8 @@ use kr_records::schemas::RecordField;
 
 use super::{ProduceArgs, unescape};
 use crate::commands::prelude::*;
-use crate::record_options::console::ConsoleProperties;
-use crate::record_options::producer::{self, ProducerChoices};
+use crate::inputs::record_options::console::ConsoleProperties;
+use crate::inputs::record_options::producer::{self, ProducerChoices};
 
 /// Options of other tools that describe what `kr produce` always does. Help does not show them.
 #[derive(Debug, Args)]

@@ -9,7 +9,7 @@ use kr_text::causes::with_causes;
 use kr_text::shell;
 
 use crate::commands::prelude::*;
-use crate::record_options::schemas::{HEADING, RecordSchemaArgs};
+use crate::inputs::record_options::schemas::{HEADING, RecordSchemaArgs};
 
 /// Options for encoding.
 #[derive(Debug, Args)]

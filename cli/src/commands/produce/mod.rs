@@ -31,11 +31,11 @@ use kr_text::local_time::parse_time;
 use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
+use crate::inputs::record_options::compression::Compression;
+use crate::inputs::record_options::partitioner::PartitionerArg;
+use crate::inputs::record_options::producer::AcksArg;
 use crate::output::Format;
-use crate::record_options::compression::Compression;
-use crate::record_options::partitioner::PartitionerArg;
-use crate::record_options::producer::AcksArg;
-use crate::signals;
+use crate::process::signals;
 
 use report::ProduceResults;
 use sending::Sending;

@@ -14,7 +14,7 @@ use kr_wire::compression::Codec;
 
 use super::{ProduceArgs, encoding, report};
 use crate::commands::prelude::*;
-use crate::signals;
+use crate::process::signals;
 
 /// Default of `--transaction-timeout`, as of Kafka's `transaction.timeout.ms`.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(60);

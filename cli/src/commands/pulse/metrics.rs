@@ -9,7 +9,7 @@ use kr_monitor::state::ClusterState;
 
 use super::{Broker, Pulse};
 use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
-use crate::rows::cause::CauseRow;
+use crate::output::rows::cause::CauseRow;
 
 /// Converts the result of `kr pulse`.
 pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {

@@ -5,7 +5,7 @@ use kr_text::local_time::show_rfc3339;
 
 use super::Pulse;
 use crate::commands::prelude::*;
-use crate::rows::cause;
+use crate::output::rows::cause;
 
 const COLUMNS: usize = 80;
 /// Lines of a terminal with 24, less the next prompt and the line that says what was left out.

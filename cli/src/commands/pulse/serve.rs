@@ -20,7 +20,7 @@ use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::output::Format;
 use crate::output::metrics::Metrics;
-use crate::rows::cause::CauseRow;
+use crate::output::rows::cause::CauseRow;
 
 /// Media type of Prometheus's text format.
 const TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";

@@ -11,8 +11,8 @@ use kr_ops::send::Target;
 use kr_text::size::parse_bytes;
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
+use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::refuse_conflicts;
 
 const EXAMPLES: &str = "\
 Examples:

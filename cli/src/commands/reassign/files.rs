@@ -7,7 +7,7 @@ use kr_ops::reassign::plan::{RequestedReplicas, read_file};
 
 use crate::context::Context;
 use crate::error::CliError;
-use crate::input::read_text;
+use crate::inputs::files::read_text;
 
 /// Reads a plan.
 pub fn read_plan(

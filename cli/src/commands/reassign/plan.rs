@@ -11,9 +11,9 @@ use kr_text::size::{human_bytes, parse_bytes};
 
 use super::files;
 use super::move_row::{MoveRow, write_moves};
+use crate::change::reassignment::BalanceArg;
 use crate::commands::prelude::*;
-use crate::reassignment::BalanceArg;
-use crate::selection::brokers::BrokerSet;
+use crate::inputs::selection::brokers::BrokerSet;
 
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json

@@ -6,8 +6,8 @@ use kr_ops::config::edit::by_target;
 use kr_ops::config::key_change::KeyChange;
 use kr_ops::reassign::active_throttles::find_throttles;
 
+use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::commands::prelude::*;
-use crate::resource_configs::edit::{self, ConfigChangeRow};
 
 /// Arguments of `kr throttle clear`.
 #[derive(Debug, Args)]

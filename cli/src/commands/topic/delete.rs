@@ -1,8 +1,8 @@
 //! `kr topic delete`: shows the data that will be lost, asks for confirmation and deletes topics.
 
+use crate::change::topic_deletion::{self, TopicDeletion};
 use crate::commands::prelude::*;
-use crate::selection::topics::TopicSelection;
-use crate::topic_deletion::{self, TopicDeletion};
+use crate::inputs::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -7,8 +7,8 @@ use kr_ops::topic::readers::readers;
 use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
-use crate::rows::lag::LagFields;
-use crate::selection::topics::TopicSelection;
+use crate::inputs::selection::topics::TopicSelection;
+use crate::output::rows::lag::LagFields;
 
 const EXAMPLES: &str = "\
 Examples:

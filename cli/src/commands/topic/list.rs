@@ -17,9 +17,9 @@ use kr_text::size::human_bytes;
 
 use super::unused;
 use crate::commands::prelude::*;
+use crate::context::warnings::warn_without_controller;
+use crate::inputs::selection::health::HealthArgs;
 use crate::output::Column;
-use crate::selection::health::HealthArgs;
-use crate::warnings::warn_without_controller;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -15,7 +15,7 @@ mod trim;
 mod unused;
 
 use crate::commands::prelude::*;
-use crate::selection::names::TopicNames;
+use crate::inputs::selection::names::TopicNames;
 
 /// Verbs of `kr topic`.
 #[derive(Debug, Subcommand)]

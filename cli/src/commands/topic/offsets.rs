@@ -8,7 +8,7 @@ use kr_text::local_time::{parse_time, show_time};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
-use crate::selection::topics::{Selected, TopicSelection};
+use crate::inputs::selection::topics::{Selected, TopicSelection};
 
 /// Arguments of `kr offset list`.
 #[derive(Debug, Args)]

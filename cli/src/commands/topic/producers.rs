@@ -9,8 +9,8 @@ use kr_ops::topic::partition_set::PartitionSet;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::rows::producer::rows;
-use crate::selection::topics::TopicSelection;
+use crate::inputs::selection::topics::TopicSelection;
+use crate::output::rows::producer::rows;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -17,8 +17,8 @@ use kr_text::list::comma_separated;
 use kr_text::size::{human_bytes, parse_bytes};
 use kr_wire::ids::NodeId;
 
+use crate::change::reassignment::BalanceArg;
 use crate::commands::prelude::*;
-use crate::reassignment::BalanceArg;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -16,13 +16,13 @@ use kr_tui::model::Settings;
 use kr_tui::model::contexts::{ContextColor, ContextSummary};
 
 use crate::args::GlobalArgs;
-use crate::command_runner::CommandRunner;
+use crate::change::command_runner::CommandRunner;
 use crate::config::{Color, Config, ContextEntry, Safety};
 use crate::context::Context;
 use crate::context::program::Program;
-use crate::environment::Environment;
 use crate::error::CliError;
-use crate::io::Io;
+use crate::process::environment::Environment;
+use crate::process::io::Io;
 
 /// Maximum time for the first response of another cluster.
 const CONNECT_WAIT: Duration = Duration::from_secs(10);
@@ -133,7 +133,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
         is_protected: is_protected(&config.safety),
         expectations: Arc::clone(&config.expectations),
     };
-    let supervisor = dev_name.and_then(|name| crate::dev_clusters::supervisor(context, &name));
+    let supervisor = dev_name.and_then(|name| crate::context::dev_clusters::supervisor(context, &name));
     let environment = context.environment.clone();
     let registry = context.registry().map_err(|error| with_causes(&error).into());
     let runner = CommandRunner {

@@ -8,7 +8,7 @@ use kr_ops::topic::partition_set::parse_partition;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::rows::producer;
+use crate::output::rows::producer;
 
 /// Arguments of `kr txn producers`.
 #[derive(Debug, Args)]

@@ -14,10 +14,9 @@ use kr_ops::undo::value::RestoredValue;
 use kr_ops::undo::{connectors, intent, parts, registry};
 use kr_registry::Registry;
 
-use crate::cluster_identity::cluster_identity;
+use crate::change::journal::entries;
 use crate::commands::prelude::*;
-use crate::connector_change;
-use crate::journal::entries;
+use crate::context::cluster_identity::cluster_identity;
 
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]
@@ -212,7 +211,7 @@ async fn apply_to_connectors(
         change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
             let is_of =
                 |value: &RestoredValue, name: &str| value.object == Target::Connector(name.to_owned());
-            connector_change::send(context, connect, &actions, report, is_of).await
+            change::connectors::send(context, connect, &actions, report, is_of).await
         })
         .await?;
     }

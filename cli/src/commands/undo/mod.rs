@@ -7,9 +7,9 @@ mod apply;
 
 use kr_client::journal::JournalEntry;
 
+use crate::change::journal::selected_entries;
 use crate::commands::prelude::*;
-use crate::journal::selected_entries;
-use crate::rows::journal::ChangeRow;
+use crate::output::rows::journal::ChangeRow;
 
 /// Verbs of `kr undo`.
 #[derive(Debug, Subcommand)]

@@ -17,8 +17,8 @@ use serde_json::Value;
 use super::paths::PathBase;
 use super::property_file::{self, Syntax};
 use super::secrets;
-use crate::environment::Environment;
 use crate::error::CliError;
+use crate::process::environment::Environment;
 
 /// Client or tool that the imported file belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

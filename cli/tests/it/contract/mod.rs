@@ -15,7 +15,7 @@ mod tables;
 use std::collections::BTreeSet;
 use std::sync::{LazyLock, Mutex};
 
-use kr::tree;
+use kr::parse::tree;
 use kr_client::safety::Operation;
 use kr_test_support::fake::FakeCluster;
 use serde_json::Value;

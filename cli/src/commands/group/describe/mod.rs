@@ -13,8 +13,8 @@ use kr_wire::ids::Offset;
 use super::select::GroupSelection;
 use super::topology;
 use crate::commands::prelude::*;
-use crate::rows::lag::LagFields;
-use crate::selection::names::GroupNames;
+use crate::inputs::selection::names::GroupNames;
+use crate::output::rows::lag::LagFields;
 
 const EXAMPLES: &str = "\
 Examples:

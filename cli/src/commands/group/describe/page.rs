@@ -12,9 +12,9 @@
 use std::fmt::Display;
 
 use super::{Description, GroupTopicRow, MemberRow, OffsetRow, Section, tasks};
+use crate::output::rows::lag::lag_cell;
+use crate::output::schemas::published;
 use crate::output::{Cell, Item, Page, Table};
-use crate::rows::lag::lag_cell;
-use crate::schemas::published;
 
 impl Item for Description {
     const KIND: &'static str = "kr.group.describe/v1";

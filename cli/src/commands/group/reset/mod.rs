@@ -26,8 +26,8 @@ use kr_text::duration::parse_duration;
 use super::offsets_file;
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
-use crate::input::read_text;
-use crate::selection::names::GroupNames;
+use crate::inputs::files::read_text;
+use crate::inputs::selection::names::GroupNames;
 use apply::Words;
 use offset_change::ResetRow;
 

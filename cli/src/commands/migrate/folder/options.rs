@@ -19,7 +19,7 @@ use crate::commands::migrate::runbook::without_controllers;
 use crate::commands::prelude::*;
 use crate::config::paths::PathBase;
 use crate::config::secrets::{SecretReference, is_literal};
-use crate::environment::Environment;
+use crate::process::environment::Environment;
 
 /// Options that select ZooKeeper's data. One that is typed replaces the other stored ones.
 const SOURCES: [&str; 4] = ["zookeeper", "zk-config", "zk-data", "zk-dump"];

@@ -8,7 +8,7 @@ use super::RehearseArgs;
 use crate::commands::migrate::finding::note_skipped;
 use crate::config::secrets;
 use crate::context::Context;
-use crate::dev_clusters::ClusterFromMetadata;
+use crate::context::dev_clusters::ClusterFromMetadata;
 use crate::error::{CliError, Exit};
 
 /// Starts the cluster.

@@ -16,7 +16,7 @@ use super::folder;
 use super::inputs::{InputArgs, Inputs};
 use super::source::HEADING;
 use crate::commands::prelude::*;
-use crate::dev_clusters::ClusterFromMetadata;
+use crate::context::dev_clusters::ClusterFromMetadata;
 
 const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same cluster id, broker ids, racks, topics, configs,
 users, ACLs and quotas, and no records. Use it with `kr -c rehearsal`, `kr tui` and your own tools, and stop brokers with

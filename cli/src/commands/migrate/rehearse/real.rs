@@ -10,7 +10,7 @@ use kr_rehearsal::{Distribution, FIRST_PORT, Isolation, Original};
 use super::{RehearseArgs, report};
 use crate::commands::migrate::rehearsal_error::rehearsal_error;
 use crate::commands::prelude::*;
-use crate::signals::Signals;
+use crate::process::signals::Signals;
 
 /// Runs the migration forward, back, and to the end.
 pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context) -> Result<Exit, CliError> {

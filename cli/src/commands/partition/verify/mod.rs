@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
-use crate::warnings::warn_of;
+use crate::context::warnings::warn_of;
 use compare::{BatchDifferenceRow, BatchRow, ComparisonResult, compare, summarize_batches};
 
 /// Size of each fetch in bytes.

@@ -25,7 +25,7 @@ use kr_wire::ids::{NodeId, Offset};
 
 use self::document::{PartitionFigures, Sample, TopicAnalysis};
 use crate::commands::prelude::*;
-use crate::record_options::number::type_parser;
+use crate::inputs::record_options::number::type_parser;
 
 /// Number of offsets in the default sample.
 const DEFAULT_OFFSETS: u64 = 100_000;

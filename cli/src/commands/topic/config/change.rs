@@ -1,14 +1,14 @@
-//! `kr topic config set`, `unset`, `append` and `subtract`: arguments and output. [`crate::resource_configs::edit`]
+//! `kr topic config set`, `unset`, `append` and `subtract`: arguments and output. [`crate::change::resource_configs::edit`]
 //! makes the change.
 
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_ops::config::key_change::KeyChange;
 use kr_ops::config::key_change::format_value;
 
+use crate::change::resource_configs::edit::{self, ConfigChangeRow};
+use crate::change::resource_configs::pairs::{self, PairFileArgs};
 use crate::commands::prelude::*;
-use crate::resource_configs::edit::{self, ConfigChangeRow};
-use crate::resource_configs::pairs::{self, PairFileArgs};
-use crate::selection::topics::TopicSelection;
+use crate::inputs::selection::topics::TopicSelection;
 
 /// Examples of `kr topic config set`.
 pub const SET_EXAMPLES: &str = "\

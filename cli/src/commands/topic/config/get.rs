@@ -4,7 +4,7 @@ use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget};
 use kr_ops::config::unknown_key;
 
 use crate::commands::prelude::*;
-use crate::selection::topics::TopicSelection;
+use crate::inputs::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:

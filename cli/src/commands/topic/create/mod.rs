@@ -11,9 +11,9 @@ use kr_client::admin::{CreatedTopic, NewTopic};
 use kr_ops::send::Target;
 use kr_ops::topic_creation;
 
+use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
-use crate::resource_configs::pairs::{refuse_conflicts, topic_config};
-use crate::selection::names::TopicNames;
+use crate::inputs::selection::names::TopicNames;
 
 const EXAMPLES: &str = "\
 Examples:

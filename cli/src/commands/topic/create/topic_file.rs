@@ -4,8 +4,8 @@ use kr_client::admin::NewTopic;
 use kr_ops::topic_creation::{new_topic, nodes};
 use kr_wire::ids::NodeId;
 
-use crate::cluster_files::load;
 use crate::commands::prelude::*;
+use crate::inputs::cluster_files::load;
 
 /// Reads the topics of a file in its order. It may have any form that `kr apply` reads.
 pub fn read_file(path: &str, context: &mut Context) -> Result<Vec<NewTopic>, CliError> {

@@ -16,12 +16,12 @@ use kr_ops::topic::measure::{self, Ends};
 use super::config::ConfigRow;
 use super::groups::{self, TopicGroupRow};
 use crate::commands::prelude::*;
-use crate::rows::acl::AclRow;
-use crate::rows::partition::{PartitionRow, partitions_table};
-use crate::rows::producer::{self, ProducerRow};
-use crate::selection::names::TopicNames;
-use crate::selection::topics::TopicSelection;
-use crate::warnings::warn_without_controller;
+use crate::context::warnings::warn_without_controller;
+use crate::inputs::selection::names::TopicNames;
+use crate::inputs::selection::topics::TopicSelection;
+use crate::output::rows::acl::AclRow;
+use crate::output::rows::partition::{PartitionRow, partitions_table};
+use crate::output::rows::producer::{self, ProducerRow};
 
 const EXAMPLES: &str = "\
 Examples:

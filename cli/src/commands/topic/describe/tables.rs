@@ -2,8 +2,8 @@
 
 use super::Description;
 use crate::commands::topic::config;
+use crate::output::rows::acl::AclRow;
 use crate::output::{Cell, Item, Table};
-use crate::rows::acl::AclRow;
 
 /// Table of the summary section.
 pub(super) fn summary(items: &[Description]) -> Table {

@@ -17,8 +17,8 @@ use kr_ops::topic::measure::{self, Ends};
 use kr_ops::topic::partition_set::PartitionSet;
 
 use crate::commands::prelude::*;
-use crate::input::read_text;
-use crate::selection::topics::{TopicSelection, refuse_internal};
+use crate::inputs::files::read_text;
+use crate::inputs::selection::topics::{TopicSelection, refuse_internal};
 use target::Target;
 
 const EXAMPLES: &str = "\

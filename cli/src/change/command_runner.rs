@@ -1,0 +1,180 @@
+//! Runs the changes of `kr tui` as commands in this process, with their questions, safety rules and journal.
+//!
+//! The user has confirmed the change in the terminal UI before. Yes/no questions are therefore answered with yes, and
+//! questions for a name with the typed text. If another name is required, it is returned to the terminal UI.
+
+use std::ffi::OsString;
+use std::io::{self, Cursor};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use kr_client::Options;
+use kr_connect::Connect;
+use kr_devcluster::{ActiveFault, NodeView, Remote};
+use kr_monitor::lab::{Fault, Node};
+use kr_monitor::poller::Adviser;
+use kr_records::search::ConfiguredRegistry;
+use kr_text::zone;
+use kr_tui::change::{Command, CommandInput, CommandResult};
+use kr_wire::ids::NodeId;
+
+use crate::args::GlobalArgs;
+use crate::config::Config;
+use crate::context::Context;
+use crate::context::program::Program;
+use crate::process::ask::AnswerSource;
+use crate::process::environment::Environment;
+use crate::process::io::{CapturedOutput, Io, Screen};
+
+/// Runs commands against the cluster of the terminal UI.
+pub struct CommandRunner {
+    /// Program that runs the commands.
+    pub program: Program,
+    /// Global options with which the terminal UI was started.
+    pub global: GlobalArgs,
+    /// Configuration of the commands; read-only if the screen is.
+    pub config: Config,
+    /// Environment variables and directories.
+    pub environment: Environment,
+    /// Connection options, with secrets.
+    pub client: Options,
+    /// Schema registry, with secrets.
+    pub registry: ConfiguredRegistry,
+    /// Workers of Kafka Connect.
+    pub connect: Option<Connect>,
+    /// Source of the hints for a failed connection.
+    pub adviser: Adviser,
+    /// Supervisor of a development cluster.
+    pub supervisor: Option<Remote>,
+}
+
+impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
+    fn run(&self, command: &Command, typed: &str) -> CommandResult {
+        let (input, said) = match &command.input {
+            CommandInput::Nothing => (Vec::new(), String::new()),
+            CommandInput::Text(text) => (text.clone().into_bytes(), String::new()),
+            CommandInput::Of(words) => {
+                let first = self.one(words, Vec::new(), "");
+                if first.code != 0 || first.output.trim().is_empty() {
+                    // Without a plan there is nothing to execute.
+                    return CommandResult { code: first.code.max(1), ..first };
+                }
+                (first.output.into_bytes(), first.said)
+            }
+        };
+        let ran = self.one(&command.words, input, typed);
+        CommandResult { said: said + &ran.said, ..ran }
+    }
+
+    fn nodes(&self) -> Result<Vec<Node>, String> {
+        let remote = self.supervisor.as_ref().ok_or("not a cluster of `kr dev`")?;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        let runtime = runtime.map_err(|error| format!("cannot start the runtime: {error}"))?;
+        let status = runtime.block_on(remote.status()).map_err(|error| error.to_string())?;
+        Ok(status.nodes.iter().map(|view| node(view, &status.faults)).collect())
+    }
+
+    fn registry(&self) -> ConfiguredRegistry {
+        self.registry.clone()
+    }
+
+    fn connect(&self) -> Option<Connect> {
+        self.connect.clone()
+    }
+
+    fn adviser(&self) -> Adviser {
+        self.adviser.clone()
+    }
+}
+
+impl CommandRunner {
+    fn one(&self, words: &[String], input: Vec<u8>, typed: &str) -> CommandResult {
+        let (stdout, stderr, wanted) =
+            (CapturedOutput::default(), CapturedOutput::default(), RequestedConfirmation::default());
+        let io = Io {
+            stdin: Some(Box::new(Cursor::new(input))),
+            stdout: Box::new(stdout.clone()),
+            stderr: Box::new(stderr.clone()),
+            ask: Box::new(GivenConfirmation { typed: typed.to_owned(), wanted: wanted.clone() }),
+            // The user can be asked, so commands should behave as in a terminal.
+            stdin_is_terminal: true,
+            stdout_is_terminal: true,
+            stderr_is_terminal: true,
+            measure: dialog,
+        };
+        let code = self.carry_out(words, io);
+        let asked = wanted.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        CommandResult { code, output: stdout.text(), said: stderr.text(), ..asked }
+    }
+
+    fn carry_out(&self, words: &[String], io: Io) -> u8 {
+        // The time zone is set per thread, and this is not the thread of the terminal UI.
+        let _zone = zone::choose(self.global.utc);
+        let words =
+            std::iter::once("kr").chain(words.iter().map(String::as_str)).map(OsString::from).collect();
+        let global = GlobalArgs { no_color: true, quiet: false, verbose: 0, ..self.global.clone() };
+        let mut context =
+            Context::new(self.program, global, self.config.clone(), self.environment.clone(), io);
+        context.known_options = Some(self.client.clone());
+        (self.program.run_line)(words, context).0
+    }
+}
+
+fn node(view: &NodeView, faults: &[ActiveFault]) -> Node {
+    let has = |fault: &Fault| {
+        faults.iter().any(|active| active.fault == fault.verb() && active.nodes.contains(&view.id))
+    };
+    Node {
+        id: NodeId(view.id),
+        roles: view.roles.as_str().into(),
+        state: view.state.as_str().into(),
+        quorum: view.quorum.as_deref().map(Arc::from),
+        is_fenced: view.fenced,
+        leads: view.leading.and_then(|count| i64::try_from(count).ok()),
+        cut_off: view.cut_off.iter().copied().map(NodeId).collect(),
+        defect: [Fault::FailDisk, Fault::FillDisk, Fault::Slow].into_iter().find(has),
+    }
+}
+
+/// Returns the room for the output in the window of the terminal UI, without its frame.
+fn dialog() -> Option<Screen> {
+    let (rows, columns) = console::Term::stdout().size_checked()?;
+    Some(Screen { rows, columns: columns.saturating_sub(8).clamp(40, 116) })
+}
+
+type RequestedConfirmation = Arc<Mutex<CommandResult>>;
+
+/// Answers with the confirmation that the user gave in the terminal UI.
+struct GivenConfirmation {
+    typed: String,
+    wanted: RequestedConfirmation,
+}
+
+impl AnswerSource for GivenConfirmation {
+    fn agree(&mut self, _: &str) -> io::Result<bool> {
+        Ok(true)
+    }
+
+    fn line(&mut self, _: &str) -> io::Result<String> {
+        Ok(self.typed.clone())
+    }
+
+    fn confirm_name(&mut self, name: &str) -> io::Result<bool> {
+        let is_confirmed = self.typed.trim() == name;
+        if !is_confirmed {
+            self.wanted.lock().unwrap_or_else(PoisonError::into_inner).wanted = Some(name.to_owned());
+        }
+        Ok(is_confirmed)
+    }
+
+    fn previewed(&mut self, is_harmless: bool) {
+        self.wanted.lock().unwrap_or_else(PoisonError::into_inner).is_harmless = is_harmless;
+    }
+
+    fn secret(&mut self, _: &str) -> io::Result<String> {
+        Err(io::Error::new(io::ErrorKind::Unsupported, "cannot ask for a password here"))
+    }
+
+    fn edit(&mut self, _: &str, _: &str) -> io::Result<Option<String>> {
+        Err(io::Error::new(io::ErrorKind::Unsupported, "cannot open an editor here"))
+    }
+}

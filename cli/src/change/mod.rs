@@ -1,0 +1,482 @@
+//! Changes to a cluster. A command describes its change as data, and [`review`] gives the verdict of [`kr_ops::review`].
+//! [`send`] then asks for confirmation, writes to the journal, and lets [`kr_ops::send`] make exactly that change.
+//!
+//! ```text
+//! let reviewed = change::review(context, Change::DeleteGroups(groups).into()).await?;
+//! change::send_rows(context, &reviewed, &args.change, report, |row| Target::Group(row.group.clone())).await
+//! ```
+//! Copies of records and changes of a schema registry or of connectors bring their own sender to [`make`] or [`carry_out`].
+//!
+//! A dry run prints the verdict, and fails where the real run is known to fail.
+
+pub mod command_runner;
+pub mod confirm;
+pub(crate) mod connectors;
+pub mod journal;
+pub mod reassignment;
+pub mod resource_configs;
+pub mod topic_deletion;
+
+use std::pin::Pin;
+
+use jiff::Timestamp;
+use kr_client::Client;
+use kr_client::journal::{ChangeEnd, Outcome};
+use kr_client::options::service::Service;
+use kr_client::safety::Guard;
+use kr_client::undo::UndoData;
+use kr_connect::Connect;
+use kr_ops::change::{Change, Intent};
+use kr_ops::error::Kind;
+use kr_ops::observer::warn_each;
+use kr_ops::report::{Failure, Report};
+pub use kr_ops::review::Reviewed;
+use kr_ops::review::state::State;
+use kr_ops::review::verdict::Warning;
+use kr_ops::review::{Review, Risk, read};
+use kr_ops::send::{SendOptions, Sent, Target};
+use kr_registry::Registry;
+use kr_text::causes::with_causes;
+
+use crate::args::ChangeArgs;
+use crate::change::confirm::{Question, confirm_for};
+use crate::context::Context;
+use crate::context::cluster_identity::cluster_identity;
+use crate::context::open_change::open_journal_entry;
+use crate::error::{CliError, Exit};
+use crate::inputs::cluster_files::passwords;
+use crate::output::Item;
+
+/// Added to errors that leave open whether the cluster made the change.
+const UNKNOWN_OUTCOME: &str = "the cluster may have made the change anyway: check before you repeat it";
+
+/// Maximum number of effects that a dry run prints at the start of its list, and again at the end. JSON has all.
+const EFFECTS_MAX: usize = 15;
+
+/// Reviews a change and prints its warnings. Fails with exit code 6 if it is refused.
+pub async fn review(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
+    let reviewed = verdict(context, intent).await?;
+    reviewed.review().warnings.iter().for_each(|warnings| print_warnings(context, warnings));
+    reviewed.check().inspect_err(|_| context.review = Some(document(reviewed.review())))?;
+    Ok(reviewed)
+}
+
+/// Prints the harmful consequences of a change that this command only plans.
+pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliError> {
+    let reviewed = verdict(context, Intent { is_unsafe: true, ..change.into() }).await?;
+    print_harm(context, reviewed.review());
+    Ok(())
+}
+
+async fn verdict(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
+    let mut state = State::default();
+    if !intent.changes.iter().all(Change::is_of_service) {
+        let client = context.client().await?;
+        // The review discards the gaps in what it reads about access, so the earlier ones must be taken first.
+        context.collect_incomplete();
+        state = Box::pin(read::state(&client, &intent.changes)).await?;
+    }
+    Ok(Reviewed::of(&state, intent))
+}
+
+fn print_harm(context: &mut Context, review: &Review) {
+    for mut warnings in review.warnings.iter().cloned() {
+        warnings.retain(|warning| !warning.is_advice);
+        print_warnings(context, &warnings);
+    }
+}
+
+/// Returns the field `review` of a JSON document.
+fn document(review: &Review) -> serde_json::Value {
+    serde_json::json!({
+        "action": review.action,
+        "risk": review.risk,
+        "needs_yes": review.risk == Risk::Lossy,
+        "effects": review.effects,
+        "warnings": review.warnings.iter().flatten().map(|warning| &warning.text).collect::<Vec<_>>(),
+        "refusals": review.refusals.iter().map(|refusal| &refusal.reason).collect::<Vec<_>>(),
+        "partitions": review.predicted,
+    })
+}
+
+/// Shows in a dry run what the question at a terminal would show, except what the table of the result repeats.
+fn print_verdict(context: &mut Context, review: &Review) {
+    let has_table = context.view.format.is_for_people() && context.view.columns.is_empty();
+    let is_shown = |(index, _): &(usize, &String)| !has_table || !review.row_effects.contains(index);
+    let effects: Vec<&String> =
+        review.effects.iter().enumerate().filter(is_shown).map(|(_, text)| text).collect();
+
+    let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
+    context.note(&format!("would {}{needs}:", review.action));
+    let hidden = EFFECTS_MAX..effects.len().saturating_sub(EFFECTS_MAX);
+    for (index, effect) in effects.iter().enumerate() {
+        if !hidden.contains(&index) {
+            context.note(&format!("  {effect}"));
+        } else if index == hidden.start {
+            context.note(&format!("  and {} more, which -o json lists", hidden.len()));
+        }
+    }
+
+    context.io.ask.previewed(review.risk < Risk::Lossy);
+    context.review = Some(document(review));
+}
+
+fn print_warnings(context: &mut Context, warnings: &[Warning]) {
+    warn_each(context, warnings.iter().map(|warning| warning.text.clone()));
+}
+
+/// Makes a change, or validates it in a dry run. `fill` derives the items of the report from the answers. The failures
+/// that it leaves are added to the report.
+///
+/// Fails with exit code 6 in the cases that [`carry_out`] names.
+pub async fn send<T>(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+    report: &mut Report<T>,
+    mut fill: impl FnMut(&mut Report<T>, &mut Sent),
+) -> Result<Sent, CliError> {
+    report.applied = Some(!change.dry_run);
+    let mut sent = start(context, reviewed, change).await?;
+    fill(report, &mut sent);
+    report.failures.extend(sent.failures.drain(..).map(|(_, failure)| failure));
+    if !change.dry_run && sent.steps > 0 {
+        // The data of single waves must not stand in for a change that cannot be undone as a whole.
+        context.open_change.iter_mut().for_each(|entry| entry.so_far = None);
+        record_result(
+            context,
+            reviewed.intent().undoes.as_deref(),
+            Ok(sent.undo.take()),
+            outcome_of(report),
+            &mut report.failures,
+        )?;
+    }
+    Ok(sent)
+}
+
+/// Like [`send`], for a report with the planned changes. Prints those whose `target` has not failed.
+pub async fn send_rows<T: Item>(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+    mut report: Report<T>,
+    target: impl Fn(&T) -> Target,
+) -> Result<Exit, CliError> {
+    send(context, reviewed, change, &mut report, |report, sent| {
+        report.items.retain(|row| sent.is_made(&target(row)))
+    })
+    .await?;
+    context.show(&report)
+}
+
+/// Confirms and sends a change, and leaves its journal entry open unless it fails. It is boxed, so that it is compiled once.
+fn start<'a>(
+    context: &'a mut Context,
+    reviewed: &'a Reviewed,
+    change: &'a ChangeArgs,
+) -> Pin<Box<dyn Future<Output = Result<Sent, CliError>> + 'a>> {
+    Box::pin(async move {
+        let (review, client) = (reviewed.review(), context.client().await?);
+        if review.targets.is_empty() && review.effects.is_empty() {
+            return Ok(Sent::default());
+        }
+        let Some(PermittedChange { cluster_id }) = check_and_confirm(context, review, change).await? else {
+            return kr_ops::send::validate(&client, &reviewed.intent().changes).await;
+        };
+        context.open_change = open_journal_entry(context, review, cluster_id);
+        send_confirmed(context, &client, reviewed).await
+    })
+}
+
+async fn send_confirmed(
+    context: &mut Context,
+    client: &Client,
+    reviewed: &Reviewed,
+) -> Result<Sent, CliError> {
+    let sent = async {
+        let passwords = passwords::resolve_deferred(reviewed.intent(), &read::caller(client), context)?;
+        let options = SendOptions { moves: reassignment::environment(client, context), passwords };
+        kr_ops::send::send(client, reviewed, &options, context).await
+    };
+    let sent = sent.await;
+    sent.or_else(|error| {
+        record_result(context, None, Err(error), Outcome::Failed, &mut []).map(|()| Sent::default())
+    })
+}
+
+/// Makes the changes of `kr dev up --file` without a question. A cluster that was just created has nothing to lose, so only
+/// the others get warnings and a journal entry.
+pub async fn send_to_dev_cluster(
+    context: &mut Context,
+    client: &Client,
+    intent: Intent,
+    is_new: bool,
+) -> Result<Sent, CliError> {
+    let state = Box::pin(read::state(client, &intent.changes)).await?;
+    let reviewed = Reviewed::of(&state, Intent { is_unsafe: true, ..intent });
+    if !is_new && !reviewed.review().targets.is_empty() {
+        print_harm(context, reviewed.review());
+        context.open_change =
+            open_journal_entry(context, reviewed.review(), cluster_identity(client, &context.environment));
+    }
+    let mut sent = send_confirmed(context, client, &reviewed).await?;
+    let outcome = if sent.failures.is_empty() { Outcome::Done } else { Outcome::Partly };
+    let mut failures: Vec<_> = sent.failures.iter().map(|(_, failure)| failure.clone()).collect();
+    record_result(context, None, Ok(sent.undo.take()), outcome, &mut failures).map(|()| sent)
+}
+
+/// Makes a change with its own sender, and prints the report.
+/// If there is nothing to change, because it has no targets or the report
+/// no items, it only prints the report.
+///
+/// The arguments and errors are those of [`carry_out`].
+pub async fn make<T: Item>(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+    mut report: Report<T>,
+    send: impl AsyncFnOnce(&mut Context, &mut Report<T>) -> Result<Option<UndoData>, CliError>,
+) -> Result<Exit, CliError> {
+    report.applied = Some(!change.dry_run);
+    if !reviewed.review().targets.is_empty() && !report.items.is_empty() {
+        carry_out(context, reviewed, change, &mut report, send).await?;
+    }
+    context.show(&report)
+}
+
+/// Makes a change and returns true if it was made. In a dry run it returns false without calling `send`, and the client
+/// rejects all requests that change something.
+///
+/// `report` initially contains the planned changes. `send` moves those that failed to the failures, and returns the
+/// data for an undo. If `send` returns an error, the change is recorded as failed.
+///
+/// Returns the errors of `send`. It also fails with exit code 6 if the context is read-only, the cluster is not the
+/// expected one, the change exceeds `max_blast`, the user declines, or a confirmation is required without a terminal.
+pub async fn carry_out<T>(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+    report: &mut Report<T>,
+    send: impl AsyncFnOnce(&mut Context, &mut Report<T>) -> Result<Option<UndoData>, CliError>,
+) -> Result<bool, CliError> {
+    let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed.review(), change).await?
+    else {
+        return Ok(false);
+    };
+    context.open_change = open_journal_entry(context, reviewed.review(), cluster_id);
+    let sent = send(context, report).await;
+    record_result(
+        context,
+        reviewed.intent().undoes.as_deref(),
+        sent,
+        outcome_of(report),
+        &mut report.failures,
+    )
+    .map(|()| true)
+}
+
+/// Closes the journal entry of a change, and marks failures with an unknown outcome. It is not generic, so that it is
+/// compiled once.
+fn record_result(
+    context: &mut Context,
+    undone: Option<&str>,
+    sent: Result<Option<UndoData>, CliError>,
+    reported: Outcome,
+    failed: &mut [Failure],
+) -> Result<(), CliError> {
+    let mut entry = context.open_change.take();
+    let so_far = entry.as_mut().and_then(|entry| entry.so_far.take());
+    let (outcome, failures, undo) = match &sent {
+        Ok(undo) => {
+            let failures = failed.iter().map(|failure| failure.message.clone()).collect();
+            let outcome = match reported {
+                Outcome::Done if undo.as_ref().is_some_and(UndoData::shows_no_effect) => Outcome::Unchanged,
+                outcome => outcome,
+            };
+            (outcome, failures, undo.clone().or(so_far))
+        }
+        // An interrupted change may have been made partly.
+        Err(error) if is_unknown(error) || error.kind == Kind::Interrupted => {
+            (Outcome::Unknown, vec![with_causes(error)], so_far)
+        }
+        Err(error) => {
+            let outcome = if so_far.is_some() { Outcome::Partly } else { Outcome::Failed };
+            (outcome, vec![with_causes(error)], so_far)
+        }
+    };
+    if let Some(entry) = entry {
+        let undone = undone.filter(|_| matches!(outcome, Outcome::Done | Outcome::Unchanged));
+        entry.close(context, ChangeEnd { at: Timestamp::now().to_string(), outcome, failures, undo }, undone);
+    }
+    for failure in failed.iter_mut().filter(|failure| failure.is_unknown_outcome()) {
+        failure.hint = Some(UNKNOWN_OUTCOME.to_owned());
+    }
+    sent.map(drop).map_err(|error| if is_unknown(&error) { error.hint(UNKNOWN_OUTCOME) } else { error })
+}
+
+/// Change that was permitted.
+struct PermittedChange {
+    cluster_id: Option<String>,
+}
+
+/// Servers that a change is sent to.
+struct Servers {
+    client: Option<Client>,
+    registry: Option<Registry>,
+    connect: Option<Connect>,
+}
+
+impl Servers {
+    async fn of(context: &mut Context, review: &Review) -> Result<Self, CliError> {
+        let changes = |service| review.operations.iter().any(|operation| operation.service() == service);
+        let registry =
+            if changes(Some(Service::Registry)) { Some(context.required_registry()?) } else { None };
+        let connect = if changes(Some(Service::Connect)) { context.connect()? } else { None };
+
+        // A service is changed without its brokers. But only they can tell the cluster of a registry.
+        let has_service = registry.is_some() || connect.is_some();
+        let must_identify = registry.is_some() && context.config.safety.expect_cluster_id.is_some();
+        let needs_brokers = !has_service || changes(None) || must_identify;
+        let client = if needs_brokers { Some(context.client().await?) } else { None };
+        Ok(Self { client, registry, connect })
+    }
+
+    fn guards(&self) -> impl Iterator<Item = &Guard> {
+        let of_client = self.client.iter().map(|client| &*client.options().guard);
+        of_client
+            .chain(self.registry.iter().map(Registry::guard))
+            .chain(self.connect.iter().map(Connect::guard))
+    }
+
+    async fn cluster_id(&self) -> Option<String> {
+        match &self.connect {
+            Some(connect) => connect.worker().await.ok()?.kafka_cluster_id,
+            None => self.client.as_ref()?.view().cluster_id.clone(),
+        }
+    }
+
+    /// Names the service, for the question.
+    fn service(&self) -> Option<String> {
+        let registry =
+            self.registry.as_ref().map(|registry| format!("schema registry {}", registry.urls().join(",")));
+        registry.or_else(|| Some(format!("Kafka Connect {}", self.connect.as_ref()?.urls().join(","))))
+    }
+}
+
+/// Checks a change against the options, the context and the user's answer. Returns `None` for a dry run.
+async fn check_and_confirm(
+    context: &mut Context,
+    review: &Review,
+    change: &ChangeArgs,
+) -> Result<Option<PermittedChange>, CliError> {
+    let servers = Servers::of(context, review).await?;
+    if context.config.safety.read_only && !change.dry_run {
+        let name = context.config.context_name().unwrap_or_default();
+        let message = format!("did not {}: context \"{name}\" is read-only", review.action);
+        return Err(CliError::new(Kind::Refused, message)
+            .hint("use --dry-run to see what it would do, or select another context"));
+    }
+    let cluster_id = servers.cluster_id().await;
+    check_limits(context, review, cluster_id.as_deref())?;
+    if change.dry_run {
+        print_verdict(context, review);
+        servers.guards().for_each(Guard::begin_dry_run);
+        if let Some(client) = &servers.client {
+            client.check_operations(&review.operations).await?;
+        }
+        return Ok(None);
+    }
+    // The user should know what the preview could not see before answering.
+    context.print_incomplete();
+    ask_if_required(context, review, change, cluster_id.as_deref(), servers.service().as_deref())?;
+    for operation in &review.operations {
+        servers.guards().for_each(|guard| guard.consent(*operation));
+    }
+    let identity = match &servers.client {
+        Some(client) => cluster_identity(client, &context.environment),
+        None => cluster_id,
+    };
+    Ok(Some(PermittedChange { cluster_id: identity }))
+}
+
+/// Returns an error if the context expects another cluster, or allows only smaller changes.
+fn check_limits(context: &Context, review: &Review, cluster_id: Option<&str>) -> Result<(), CliError> {
+    let safety = &context.config.safety;
+    let refused = |why: String| CliError::new(Kind::Refused, format!("did not {}: {why}", review.action));
+    if let Some(expected) = &safety.expect_cluster_id
+        && cluster_id != Some(expected.as_str())
+    {
+        let found = cluster_id.unwrap_or("unknown");
+        let is_of_connect =
+            review.operations.iter().any(|operation| operation.service() == Some(Service::Connect));
+        let addresses = if is_of_connect { Service::Connect.url_property() } else { "bootstrap_servers" };
+        return Err(refused(format!("connected to cluster {found}, but the context expects {expected}"))
+            .hint(format!("the configured addresses now belong to another cluster; check {addresses}")));
+    }
+    let Some(most) = safety.max_blast else { return Ok(()) };
+    let size = if review.partitions > most {
+        format!("changes {} partitions", review.partitions)
+    } else if review.targets.len() > most {
+        format!("has {} targets", review.targets.len())
+    } else {
+        return Ok(());
+    };
+    Err(refused(format!("it {size}, but the context allows only {most} per command (max_blast)"))
+        .hint("run it in smaller steps, or select a context with a higher limit"))
+}
+
+/// Derives the journal outcome from a report.
+fn outcome_of<T>(report: &Report<T>) -> Outcome {
+    match (report.failures.is_empty(), report.items.is_empty()) {
+        (true, _) => Outcome::Done,
+        _ if report.failures.iter().any(Failure::is_unknown_outcome) => Outcome::Unknown,
+        (false, true) => Outcome::Failed,
+        (false, false) => Outcome::Partly,
+    }
+}
+
+/// Returns true if the cluster may have made the change although the request failed.
+fn is_unknown(error: &CliError) -> bool {
+    error.source.as_ref().is_some_and(|cause| {
+        cause.downcast_ref().is_some_and(kr_client::Error::may_have_been_done)
+            || cause.downcast_ref().is_some_and(kr_registry::Error::may_have_been_done)
+    })
+}
+
+/// Asks for confirmation if the risk or the context requires it.
+fn ask_if_required(
+    context: &mut Context,
+    review: &Review,
+    change: &ChangeArgs,
+    cluster_id: Option<&str>,
+    service: Option<&str>,
+) -> Result<(), CliError> {
+    let is_protected = context.config.safety.protects(&review.operations);
+    let is_typed = is_protected || context.config.safety.type_name;
+    let typed = is_typed.then(|| match review.targets.as_slice() {
+        [one] => one.clone(),
+        _ => context.config.context_name().unwrap_or("yes").to_owned(),
+    });
+    let risk = if is_protected { Risk::Lossy } else { review.risk };
+    let question = Question {
+        action: &review.action,
+        effects: &review.effects,
+        cluster_id,
+        type_to_agree: typed.as_deref(),
+        without_person: "check it with --dry-run, then repeat with --yes",
+    };
+    match risk {
+        Risk::Routine => Ok(()),
+        Risk::Careful if !context.io.is_interactive() => Ok(()),
+        // The name of a protected target must be typed, and `--yes` in a script does not replace that.
+        _ if is_protected && !context.io.is_interactive() => {
+            let message = format!(
+                "did not {}: the context protects this operation, and --yes does not override that",
+                review.action
+            );
+            Err(CliError::new(Kind::Refused, message)
+                .hint("run it at a terminal, or select a context that does not protect it"))
+        }
+        _ => confirm_for(service, context, &question, change.confirm.yes && !is_protected),
+    }
+}

@@ -1,0 +1,74 @@
+//! Parses `KEY=VALUE` arguments and files into config edits.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::Args;
+use kr_client::admin::{ConfigEdit, ConfigOp};
+use kr_ops::manifest::config_value::in_kafkas_unit;
+
+use crate::config::property_file;
+use crate::context::Context;
+use crate::error::CliError;
+use crate::inputs::files::read_properties;
+
+/// Option of the commands that take `KEY=VALUE` arguments.
+#[derive(Debug, Args)]
+pub struct PairFileArgs {
+    /// Read more KEY=VALUE lines from a properties file; `-` is standard input
+    #[arg(long, value_name = "FILE")]
+    pub file: Option<String>,
+}
+
+impl PairFileArgs {
+    /// Returns the pairs of the file and of the arguments. Arguments take precedence.
+    pub fn with_arguments(
+        &self,
+        given: Vec<(String, String)>,
+        context: &mut Context,
+    ) -> Result<Vec<(String, String)>, CliError> {
+        let Some(path) = &self.file else { return Ok(given) };
+        let mut pairs = property_file::parse(&read_properties(path, context)?);
+        pairs.retain(|(key, _)| given.iter().all(|(other, _)| other != key));
+        pairs.extend(given);
+        if pairs.is_empty() {
+            return Err(CliError::usage("the file contains no configs").hint("write KEY=VALUE lines"));
+        }
+        Ok(pairs)
+    }
+}
+
+/// Parses `KEY=VALUE`. The value may contain equals signs and may be empty.
+pub fn key_value(text: &str) -> Result<(String, String), String> {
+    let (key, value) = text.split_once('=').ok_or_else(|| format!("`{text}` is not KEY=VALUE"))?;
+    Ok((key.to_owned(), value.to_owned()))
+}
+
+/// Returns an error if a key is given twice with different values.
+pub fn refuse_conflicts<T: PartialEq>(pairs: &[(String, T)]) -> Result<(), CliError> {
+    let mut values = BTreeMap::new();
+    match pairs.iter().find(|(key, value)| values.insert(key, value).is_some_and(|other| other != value)) {
+        Some((key, _)) => Err(CliError::usage(format!("{key} is given twice with different values"))
+            .hint("give each key once; separate the items of a list with commas")),
+        None => Ok(()),
+    }
+}
+
+/// Converts pairs to edits of one kind, one per key.
+pub fn edits(
+    pairs: &[(String, String)],
+    op: impl Fn(String) -> ConfigOp,
+) -> Result<Vec<ConfigEdit>, CliError> {
+    refuse_conflicts(pairs)?;
+    let mut seen = BTreeSet::new();
+    let edit = |(key, value): &(String, String)| ConfigEdit {
+        name: key.clone(),
+        op: op(in_kafkas_unit(key, value)),
+    };
+    Ok(pairs.iter().filter(|(key, _)| seen.insert(key)).map(edit).collect())
+}
+
+/// Parses `-C KEY=VALUE`, a config of a new topic.
+pub fn topic_config(text: &str) -> Result<(String, String), String> {
+    let (key, value) = text.split_once('=').ok_or_else(|| format!("`{text}` is not KEY=VALUE"))?;
+    Ok((key.to_owned(), kr_ops::manifest::config_value::in_kafkas_unit(key, value)))
+}

@@ -1,0 +1,191 @@
+//! Reads the cluster files and folders of a command line, and reports their mistakes.
+
+pub mod passwords;
+
+use std::path::Path;
+
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use kr_ops::apply::positions::{POSITIONS_MAX, file_error};
+use kr_ops::manifest::{FileError, Folder, Loaded, Object, Section, Source, TEXT_BYTES_MAX};
+use kr_text::count::counted;
+
+use crate::config::secrets::SecretReference;
+use crate::context::Context;
+use crate::error::CliError;
+use crate::inputs::files::read_text;
+
+/// Maximum number of names in a note.
+const NAMES_MAX: usize = 10;
+
+/// Option that selects sections of a cluster file.
+#[derive(Clone, Debug, Args)]
+pub struct SectionArgs {
+    /// Only these sections, separated by commas [default: all]
+    #[arg(long = "section", value_name = "SECTION", value_delimiter = ',')]
+    #[arg(value_parser = PossibleValuesParser::new(Section::ALL.map(Section::name)).try_map(section))]
+    sections: Vec<Section>,
+}
+
+fn section(name: String) -> Result<Section, String> {
+    Section::ALL.into_iter().find(|section| section.name() == name).ok_or(name)
+}
+
+impl SectionArgs {
+    /// Returns true if the section is selected.
+    pub fn contains(&self, section: Section) -> bool {
+        self.sections.is_empty() || self.sections.contains(&section)
+    }
+}
+
+/// Reads files and folders as one manifest. The path `-` is standard input. Any mistake is a usage error.
+pub fn load(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
+    let loaded = read(paths, context)?;
+    print_omissions(&loaded, context);
+    Ok(loaded)
+}
+
+/// Like [`load`], without Kafka's internal topics, for a local copy of a cluster.
+pub fn load_to_copy(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
+    let mut loaded = read(paths, context)?;
+    loaded.skip_internal_topics();
+    print_omissions(&loaded, context);
+    Ok(loaded)
+}
+
+fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
+    let (mut sources, mut incomplete, mut bytes) = (Vec::new(), Vec::new(), 0);
+    for path in paths.iter().map(AsRef::<Path>::as_ref) {
+        let unreadable = |error| CliError::usage(format!("cannot read {}", path.display())).caused_by(error);
+        let folder = match path.is_dir() {
+            true => Folder::read(path).map_err(unreadable)?,
+            false => Folder { files: vec![path.into()], incomplete: Vec::new() },
+        };
+        if folder.files.is_empty() {
+            return Err(CliError::usage(format!("{} contains no .yaml, .yml or .json file", path.display()))
+                .hint("`kr export` writes a cluster file, also from a cluster that Terraform or another tool manages"));
+        }
+        incomplete.extend(folder.incomplete);
+        for name in folder.files.iter().map(|file| file.to_string_lossy()) {
+            let text = read_text(&name, context)?;
+            bytes += text.len();
+            if bytes > TEXT_BYTES_MAX {
+                return Err(CliError::usage(format!(
+                    "the files have more than {} MiB",
+                    TEXT_BYTES_MAX >> 20
+                ))
+                .hint("use them in several commands"));
+            }
+            sources.push(Source::new(if name == "-" { "standard input" } else { &*name }, text));
+        }
+    }
+    let mut loaded = kr_ops::manifest::read(sources).map_err(|errors| report(errors, context))?;
+    loaded.incomplete.extend(incomplete);
+    let users = loaded.manifest.users.iter().flatten();
+    let literal = users
+        .filter(|(_, user)| user.password.as_deref().is_some_and(|p| SecretReference::parse(p).is_none()));
+    let errors: Vec<FileError> = literal
+        .filter_map(|(name, _)| loaded.origins.get(&Object::User(name.clone())))
+        .map(|origin| origin.key("password").error("a password must be a reference to a secret"))
+        .map(|error| error.hint("use env:NAME, file:PATH, cmd:COMMAND or keyring:SERVICE/USER"))
+        .collect();
+    if errors.is_empty() { Ok(loaded) } else { Err(report(errors, context)) }
+}
+
+/// Names the parts of the files that are not used.
+fn print_omissions(loaded: &Loaded, context: &mut Context) {
+    for doubt in loaded.truncated.iter().chain(&loaded.mixed_clusters()) {
+        context.warn(&format!("warning: {doubt}"));
+        doubt.hint.iter().for_each(|hint| context.warn(&format!("hint: {hint}")));
+    }
+    let mut skipped = loaded.incomplete.iter().chain(&loaded.skipped);
+    skipped.by_ref().take(POSITIONS_MAX).for_each(|part| context.note(&format!("skipped {part}")));
+    let more = skipped.count();
+    if more > 0 {
+        context.note(&format!("skipped {more} more"));
+    }
+}
+
+/// Fails if the files may lack objects that they were meant to list. Pruning would delete these objects.
+pub fn require_complete(loaded: &Loaded, context: &mut Context) -> Result<(), CliError> {
+    let gaps: Vec<FileError> = loaded.truncated.iter().chain(&loaded.incomplete).cloned().collect();
+    if gaps.is_empty() {
+        return Ok(());
+    }
+    let error = report(gaps, context);
+    Err(CliError { message: format!("cannot prune with incomplete files: {}", error.message), ..error })
+}
+
+/// Like [`load`], for a comparison with a cluster: keeps only the selected sections, of which there must be one. The
+/// files must belong to one cluster. To prune, they must also have a scope.
+pub fn load_sections(
+    paths: &[impl AsRef<Path>],
+    is_selected: impl Fn(Section) -> bool,
+    prunes: bool,
+    context: &mut Context,
+) -> Result<Loaded, CliError> {
+    let mut loaded = read(paths, context)?;
+    if let Some(error) = loaded.mixed_clusters() {
+        return Err(file_error(error));
+    }
+    loaded.skip_internal_topics();
+    print_omissions(&loaded, context);
+    // Such Strimzi users need nothing in the cluster.
+    let has_users =
+        !loaded.certificate_users.is_empty() || loaded.manifest.scope.unmanaged.contains_key(&Section::Users);
+    let manifest = &mut loaded.manifest;
+    Section::ALL
+        .into_iter()
+        .filter(|section| !is_selected(*section))
+        .for_each(|section| manifest.remove(section));
+    let is_present =
+        |section| manifest.has(section) || section == Section::Users && has_users && is_selected(section);
+    if !Section::ALL.into_iter().any(is_present) {
+        let selected: Vec<&str> =
+            Section::ALL.into_iter().filter(|s| is_selected(*s)).map(Section::name).collect();
+        return Err(CliError::usage(format!(
+            "the files have none of these sections: {}",
+            selected.join(", ")
+        ))
+        .hint("`kr export` prints a cluster file to start from"));
+    }
+    if prunes && manifest.scope.included.is_empty() {
+        return Err(CliError::usage("--prune deletes only inside a scope, and the files declare none")
+            .hint("add one, such as `scope: {topics: [billing.*]}`"));
+    }
+    for section in manifest.scope.included.keys().filter(|section| !manifest.has(**section)) {
+        let name = section.name();
+        let text = format!(
+            "{name} have a scope but no list, so they are not managed; an empty list is `{name}: []`"
+        );
+        if prunes { context.warn(&format!("warning: {text}")) } else { context.note(&text) }
+    }
+    if !manifest.records.is_empty() || !manifest.offsets.is_empty() {
+        context.note("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
+    }
+    Ok(loaded)
+}
+
+/// Lists the first few names, and counts the others.
+pub fn first_names(names: &[String]) -> String {
+    let (shown, more) = names.split_at(names.len().min(NAMES_MAX));
+    if more.is_empty() { shown.join(", ") } else { format!("{} and {} more", shown.join(", "), more.len()) }
+}
+
+/// Returns the error of the command. If there are several mistakes, they are printed first.
+fn report(errors: Vec<FileError>, context: &mut Context) -> CliError {
+    let errors = match <[FileError; 1]>::try_from(errors) {
+        Ok([error]) => return file_error(error),
+        Err(errors) => errors,
+    };
+    for error in errors.iter().take(POSITIONS_MAX) {
+        context.warn(&format!("error: {error}"));
+        error.hint.iter().for_each(|hint| context.warn(&format!("hint: {hint}")));
+    }
+    let shown = if errors.len() > POSITIONS_MAX {
+        format!("; the first {POSITIONS_MAX} are shown")
+    } else {
+        String::new()
+    };
+    CliError::usage(format!("found {}{shown}", counted(errors.len(), "mistake")))
+}

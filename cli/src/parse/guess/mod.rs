@@ -1,0 +1,162 @@
+//! Translates a wrong guess into the command line that the user meant. The result is only printed, never run.
+//!
+//! A line is rewritten step by step: by [`rules`] for other tools, by the table of Kafka's [`scripts`], and by a
+//! [`search`] in the command tree. It is suggested only if the parser then knows all its words, and gets the
+//! [`defaults`] of its tool.
+
+mod defaults;
+mod rules;
+mod scripts;
+mod search;
+#[cfg(test)]
+mod tests;
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{ArgMatches, Command};
+use kr_client::options::properties::is_secret;
+use kr_text::shell;
+
+use crate::parse::tree;
+use crate::syntax::split_line::SplitLine;
+use defaults::{Tool, Translation};
+use rules::Rewritten;
+
+/// Maximum number of steps of a translation.
+const STEPS_MAX: usize = 100;
+/// Maximum number of command lines in a hint.
+const SUGGESTIONS_MAX: usize = 3;
+
+const VALUES_ON_STDIN: &str =
+    "`kr produce TOPIC` reads one value from each line of standard input, or of a file";
+
+/// Results of translating a command line.
+#[derive(Debug, Default)]
+pub(crate) struct Guess {
+    /// Command lines that parse, as a shell reads them.
+    lines: Vec<String>,
+    /// Command lines with placeholders for their missing arguments.
+    incomplete: Vec<String>,
+    /// Advice, and reasons why flags were left out.
+    notes: Vec<String>,
+    /// Hint for a line that has no translation.
+    fallback: String,
+    /// Patterns of the rules that were applied, so that a test can find those without an example.
+    patterns: Vec<&'static str>,
+}
+
+impl Guess {
+    /// Translates the words after the name of the program.
+    pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
+        let mut guess = Self::default();
+        let start = SplitLine::of(root, typed);
+        let tool = start.path.is_empty().then(|| Tool::of(start.rest.first()?)).flatten();
+
+        let mut pending = std::collections::VecDeque::from([typed.to_vec()]);
+        for step in 0..STEPS_MAX {
+            let Some(words) = pending.pop_front() else { break };
+            let mut line = SplitLine::of(root, &words);
+            let leading = line.leading.clone();
+            line.rest.append(&mut line.between);
+            let own = [&line.path[..], &line.rest].concat();
+            let (pattern, rewritten) = rules::apply(&own).unzip();
+            guess.patterns.extend(pattern);
+            let next = match rewritten {
+                Some(Rewritten::Lines(lines)) => lines,
+                Some(Rewritten::Advice(advice)) => {
+                    guess.notes.push(advice.to_owned());
+                    continue;
+                }
+                None => match scripts::translate_flag(root, &line, &mut guess.notes) {
+                    Some(words) => vec![words],
+                    None if line.rest == ["--help"] => Vec::new(),
+                    None if line.command.has_subcommands() => search::commands(root, &line),
+                    None => Vec::from_iter(search::arguments(root, &line)),
+                },
+            };
+            if next.is_empty() {
+                guess.fallback = scripts::explain_flag(root, &line).unwrap_or_else(|| help_hint(&line));
+                if step > 0 {
+                    guess.add(line, tool, typed);
+                }
+            }
+            pending.extend(next.into_iter().map(|words| [leading.clone(), words].concat()));
+        }
+        guess
+    }
+
+    /// Adds a translation if it parses, or lacks only arguments.
+    fn add(&mut self, mut line: SplitLine<'_>, tool: Option<Tool>, typed: &[String]) {
+        let whole = |line: &SplitLine<'_>| [&line.leading[..], &line.path, &line.rest].concat();
+        let files = parse(&whole(&line)).map(|matches| files_to_produce(&matches)).unwrap_or_default();
+        if files.iter().any(|file| !file.exists()) {
+            // The last word of `kr send orders hello` is a value.
+            return self.notes.push(VALUES_ON_STDIN.to_owned());
+        }
+        if let Some(tool) = tool {
+            let command = line.path.join(" ");
+            Translation { command, words: &mut line.rest, typed, has_files: !files.is_empty() }
+                .keep_defaults_of(tool);
+        }
+
+        let words = whole(&line);
+        let shown = words.iter().fold("kr".to_owned(), |line, word| format!("{line} {}", shown_word(word)));
+        match parse(&words).as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg))) {
+            Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => self.lines.push(shown),
+            Err((ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing)))) => {
+                self.incomplete.push(format!("{shown} {}", missing.join(" ")));
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// Returns the translations and the notes. It is empty if the meaning of the line is unknown.
+    pub(crate) fn hints(&self) -> Vec<String> {
+        let best = if self.lines.is_empty() { &self.incomplete } else { &self.lines };
+        let lines: Vec<String> = best.iter().take(SUGGESTIONS_MAX).map(|line| format!("`{line}`")).collect();
+        let question = (!lines.is_empty()).then(|| format!("did you mean {}?", lines.join(" or ")));
+        question.into_iter().chain(self.notes.iter().cloned()).collect()
+    }
+
+    /// Like [`Guess::hints`], but points to the nearest help if the meaning is unknown.
+    pub(crate) fn hints_or_help(self) -> Vec<String> {
+        Some(self.hints()).filter(|hints| !hints.is_empty()).unwrap_or(vec![self.fallback])
+    }
+}
+
+fn parse(words: &[String]) -> Result<ArgMatches, clap::Error> {
+    let args: Vec<OsString> = std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect();
+    tree::parse(&args).map(|(_, matches)| matches)
+}
+
+fn files_to_produce(matches: &ArgMatches) -> Vec<PathBuf> {
+    let (command, arguments) = crate::args::innermost(matches);
+    if command != "produce" {
+        return Vec::new();
+    }
+    let files = arguments.get_many::<PathBuf>("files").into_iter().flatten();
+    files.filter(|file| file.as_os_str() != "-").cloned().collect()
+}
+
+fn help_hint(line: &SplitLine<'_>) -> String {
+    let path: String = line.path.iter().flat_map(|name| [name, " "]).collect();
+    let items = if line.command.has_subcommands() { "commands" } else { "options" };
+    format!("list the {items} with `kr {path}--help`")
+}
+
+/// Quotes a word, and hides the value of a secret property.
+fn shown_word(word: &str) -> String {
+    let key = word.strip_prefix("--property=").or_else(|| word.strip_prefix("-X")).unwrap_or(word);
+    match key.split_once('=') {
+        Some((key, value)) if is_secret(key) || value.contains("password=") => {
+            shell::word(&word[..word.len() - value.len()]) + "SECRET"
+        }
+        _ => shell::word(word),
+    }
+}
+
+fn words(text: &str) -> Vec<String> {
+    text.split_whitespace().map(str::to_owned).collect()
+}

@@ -1,0 +1,156 @@
+//! Translates the names and flags of Apache Kafka's scripts with the table behind `docs/reference/parity.md`.
+
+use clap::Command;
+
+use super::rules::with_value;
+use crate::args::is_below;
+use crate::syntax::split_line::{SplitLine, option_in};
+
+const PARITY: &str = include_str!("../../../../docs/reference/parity.tsv");
+
+/// Stands for the value of a flag in the table.
+const VALUE: &str = "VALUE";
+
+/// Scripts with the commands that take their flags. The first command of a script replaces its name.
+const SCRIPTS: [(&str, &str); 29] = [
+    ("acls", "acl"),
+    ("broker-api-versions", "cluster api-versions"),
+    ("client-metrics", "client-metrics"),
+    ("cluster", "cluster"),
+    ("configs", "config"),
+    ("console-consumer", "consume"),
+    ("console-consumer", "tail"),
+    ("console-producer", "produce"),
+    ("consumer-groups", "group"),
+    ("delegation-tokens", "token"),
+    ("delete-records", "topic trim"),
+    ("dump-log", "decode"),
+    ("features", "feature"),
+    ("get-offsets", "offset list"),
+    ("get-offsets", "topic offsets"),
+    ("consumer-groups", "offset"),
+    ("groups", "group"),
+    ("leader-election", "partition leaders elect"),
+    ("log-dirs", "logdir"),
+    ("metadata-quorum", "quorum"),
+    ("producer-perf-test", "perf"),
+    ("consumer-perf-test", "perf"),
+    ("e2e-latency", "perf"),
+    ("reassign-partitions", "reassign"),
+    ("replica-verification", "partition verify"),
+    ("share-groups", "group"),
+    ("streams-groups", "group"),
+    ("topics", "topic"),
+    ("transactions", "txn"),
+];
+
+/// Returns the flags of a script with their equivalents.
+fn rows(script: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    PARITY.lines().filter_map(move |line| {
+        let (tool, rest) = line.strip_prefix("kafka-")?.split_once('\t')?;
+        rest.split_once('\t').filter(|_| is_below(tool, script))
+    })
+}
+
+pub(super) fn script_name(word: &str) -> &str {
+    word.rsplit('/').next().unwrap_or(word).trim_start_matches("kafka-").trim_end_matches(".sh")
+}
+
+/// Returns the command for a word such as `kafka-topics.sh` or `log-dirs`.
+pub(super) fn command_of(word: &str) -> Option<&'static str> {
+    SCRIPTS.iter().find(|(script, _)| *script == script_name(word)).map(|(_, command)| *command)
+}
+
+/// Returns the equivalents of a flag in the scripts of a command.
+fn equivalents(line: &SplitLine<'_>, flag: &str) -> Vec<&'static str> {
+    let path = line.path.join(" ");
+    let scripts = SCRIPTS.iter().filter(|(_, command)| is_below(&path, command)).map(|(script, _)| *script);
+    let typed = line.rest.first().filter(|_| path.is_empty()).map(|word| script_name(word));
+    let name = flag.split('=').next().unwrap_or(flag);
+    scripts
+        .chain(typed)
+        .flat_map(rows)
+        .filter(|(known, _)| *known == name)
+        .map(|(_, equivalent)| equivalent)
+        .collect()
+}
+
+/// Returns the positions of the flags that the command does not have.
+fn foreign_flags(root: &Command, line: &SplitLine<'_>) -> Vec<usize> {
+    let is_foreign = |word: &str| {
+        word.starts_with("--") && option_in(line.command, word).or(option_in(root, word)).is_none()
+    };
+    (0..line.rest.len()).filter(|at| is_foreign(&line.rest[*at])).collect()
+}
+
+/// Translates one flag. A flag that is not needed is left out, with a note. Leaving out an unsupported one would change
+/// the result.
+pub(super) fn translate_flag(
+    root: &Command,
+    line: &SplitLine<'_>,
+    notes: &mut Vec<String>,
+) -> Option<Vec<String>> {
+    for at in foreign_flags(root, line).into_iter().filter(|_| !line.path.is_empty()) {
+        for equivalent in equivalents(line, &line.rest[at]) {
+            if let Some(words) =
+                equivalent.strip_prefix("kr ").and_then(|text| replaced(root, line, at, text))
+            {
+                return Some(words);
+            }
+            if let Some(reason) =
+                equivalent.strip_prefix("unneeded: ").filter(|_| !line.command.has_subcommands())
+            {
+                let (flag, _, length) = with_value(&line.rest[at..]).unwrap_or((&line.rest[at], "", 1));
+                notes.push(format!("{flag} is not needed: {reason}"));
+                return Some([&line.path, &line.rest[..at], &line.rest[at + length..]].concat());
+            }
+        }
+    }
+    None
+}
+
+/// Replaces the flag at a position with its equivalent, if that fits the command of the line.
+fn replaced(root: &Command, line: &SplitLine<'_>, at: usize, equivalent: &str) -> Option<Vec<String>> {
+    let new = SplitLine::of(root, &super::words(equivalent));
+    let arguments = [new.leading, new.rest].concat();
+    let value = with_value(&line.rest[at..])
+        .filter(|(_, value, _)| equivalent.contains(VALUE) || !value.starts_with('-'));
+    let option_of = |command| arguments.first().and_then(|word| option_in(command, word));
+    let changes = |command| option_in(command, "--dry-run").is_some();
+    // One flag can select another command that reads, but never turns a line into another change.
+    let may_switch = line.command.has_subcommands() || !changes(line.command) && !changes(new.command);
+    let path = match option_of(new.command) {
+        // The table names the option, but its values differ.
+        Some((_, length)) if length > arguments.len() => return None,
+        _ if !equivalent.contains(VALUE)
+            && arguments.len() < 2
+            && value.is_some()
+            && changes(line.command) =>
+        {
+            return None;
+        }
+        _ if arguments.is_empty() && value.is_some() && !line.command.has_subcommands() => return None,
+        _ if arguments.is_empty() && (may_switch || new.path == line.path) => &new.path,
+        _ if arguments.is_empty() || line.command.has_subcommands() => return None,
+        Some(_) if option_of(line.command).or(option_of(root)).is_none() => {
+            may_switch.then_some(&new.path)?
+        }
+        _ => &line.path,
+    };
+    let (_, value, length) = if equivalent.contains(VALUE) { value? } else { ("", "", 1) };
+    let arguments: Vec<String> =
+        arguments.iter().map(|word| word.replace(VALUE, value).replace("+-", "-")).collect();
+    Some([path, &line.rest[..at], &arguments, &line.rest[at + length..]].concat())
+}
+
+/// Names the equivalent of the first flag that could not be translated.
+pub(super) fn explain_flag(root: &Command, line: &SplitLine<'_>) -> Option<String> {
+    foreign_flags(root, line).into_iter().find_map(|at| {
+        let flag = line.rest[at].split('=').next()?;
+        let equivalent = *equivalents(line, flag).first()?;
+        Some(match equivalent.strip_prefix("no: ").or(equivalent.strip_prefix("unneeded: ")) {
+            Some(reason) => format!("{flag} has no equivalent: {reason}"),
+            None => format!("for {flag}, use `{equivalent}`"),
+        })
+    })
+}

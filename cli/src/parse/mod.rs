@@ -1,0 +1,7 @@
+//! Turns the words of a command line into a command, or else into a hint, a completion or a schema. This needs all commands.
+
+pub mod complete;
+pub(crate) mod guess;
+pub(crate) mod output_schema;
+pub(crate) mod piped_names;
+pub mod tree;

@@ -1,0 +1,160 @@
+//! Standard streams of a command, with information about the terminals they are connected to.
+
+use std::io::{self, IsTerminal, Read, Write};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use crate::error::{CliError, stdout_error};
+use crate::process::ask::{AnswerSource, Terminal};
+
+/// Maximum length of a password on standard input.
+const PASSWORD_MAX_BYTES: usize = 64 * 1024;
+
+/// Standard streams of a command. Tests replace them with buffers.
+pub struct Io {
+    /// Standard input. The command that reads it takes it out, so that there is only one reader.
+    pub stdin: Option<Box<dyn Read + Send>>,
+    /// Output data. It is buffered, and flushed at the end and whenever a reader may be waiting for it.
+    pub stdout: Box<dyn Write + Send>,
+    /// Messages and everything else that is not output data.
+    pub stderr: Box<dyn Write + Send>,
+    /// Terminal dialog for questions.
+    pub ask: Box<dyn AnswerSource>,
+    /// True if stdin is a terminal.
+    pub stdin_is_terminal: bool,
+    /// True if stdout is a terminal.
+    pub stdout_is_terminal: bool,
+    /// True if stderr is a terminal.
+    pub stderr_is_terminal: bool,
+    /// Returns the size of the terminal behind stdout. The size may change while a command runs.
+    pub measure: fn() -> Option<Screen>,
+}
+
+/// Returns standard output without the buffer of the standard library, which searches all output for newlines.
+fn unbuffered_stdout() -> Box<dyn Write + Send> {
+    #[cfg(unix)]
+    if let Ok(stdout) = std::os::fd::AsFd::as_fd(&io::stdout()).try_clone_to_owned() {
+        return Box::new(std::fs::File::from(stdout));
+    }
+    Box::new(io::stdout())
+}
+
+/// Size of a terminal, in characters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Screen {
+    /// Lines.
+    pub rows: u16,
+    /// Columns.
+    pub columns: u16,
+}
+
+impl Io {
+    /// Returns the standard streams of this process.
+    pub fn of_process() -> Self {
+        Self {
+            stdin: Some(Box::new(io::stdin())),
+            stdout: Box::new(io::BufWriter::with_capacity(64 * 1024, unbuffered_stdout())),
+            stderr: Box::new(io::stderr()),
+            ask: Box::new(Terminal::new(std::env::var_os("NO_COLOR").is_none())),
+            stdin_is_terminal: io::stdin().is_terminal(),
+            stdout_is_terminal: io::stdout().is_terminal(),
+            stderr_is_terminal: io::stderr().is_terminal(),
+            measure: || {
+                let (rows, columns) = console::Term::stdout().size_checked()?;
+                (rows > 0 && columns > 0).then_some(Screen { rows, columns })
+            },
+        }
+    }
+
+    /// Returns the size of the terminal behind stdout, or `None` if stdout is not a terminal or its size is unknown.
+    pub fn screen(&self) -> Option<Screen> {
+        if self.stdout_is_terminal { (self.measure)() } else { None }
+    }
+
+    /// Returns true if a user can be asked: both stdin and stderr are terminals.
+    pub fn is_interactive(&self) -> bool {
+        self.stdin_is_terminal && self.stderr_is_terminal
+    }
+
+    /// Reads only the first line of stdin. The command reads the rest.
+    pub fn secret_line(&mut self) -> Result<String, CliError> {
+        let failed =
+            |error| CliError::failed("cannot read the password from standard input").caused_by(error);
+        let stdin =
+            self.stdin.as_mut().ok_or_else(|| CliError::internal("standard input is already in use"))?;
+        let mut line = Vec::new();
+        let mut byte = [0];
+        while stdin.read(&mut byte).map_err(failed)? == 1 && byte[0] != b'\n' {
+            if line.len() == PASSWORD_MAX_BYTES {
+                return Err(CliError::usage("--sasl-password-stdin: the password is longer than 64 KiB"));
+            }
+            line.push(byte[0]);
+        }
+        if line.last() == Some(&b'\r') {
+            line.pop();
+        }
+        match kr_text::file::decode(line) {
+            Ok(line) if !line.is_empty() => Ok(line.trim_end_matches('\n').to_owned()),
+            Ok(_) => Err(CliError::usage("--sasl-password-stdin: standard input is empty")),
+            Err(error) => {
+                Err(CliError::usage("--sasl-password-stdin: cannot read the password").caused_by(error))
+            }
+        }
+    }
+
+    /// Reads all of stdin as text.
+    pub fn read_text(&mut self) -> Result<String, CliError> {
+        self.read_decoded(kr_text::file::decode)
+    }
+
+    /// Reads all of stdin and decodes it with `decode`.
+    pub fn read_decoded(
+        &mut self,
+        decode: fn(Vec<u8>) -> Result<String, kr_text::file::NotText>,
+    ) -> Result<String, CliError> {
+        let Some(stdin) = self.stdin.take() else {
+            return Err(CliError::usage("standard input can be read only once"));
+        };
+        let read = kr_text::file::read_stream(stdin).and_then(|bytes| Ok(decode(bytes)?));
+        read.map_err(|error| CliError::usage("cannot read standard input").caused_by(error))
+    }
+
+    /// Writes data to stdout. A closed pipe is reported as [`kr_ops::error::Kind::ClosedPipe`], which ends the command
+    /// without a message.
+    pub fn print(&mut self, text: impl AsRef<[u8]>) -> Result<(), CliError> {
+        self.stdout.write_all(text.as_ref()).map_err(stdout_error)
+    }
+
+    /// Flushes the buffer of stdout.
+    pub fn flush(&mut self) -> Result<(), CliError> {
+        self.stdout.flush().map_err(stdout_error)
+    }
+
+    /// Writes a line to stderr. Errors are ignored.
+    pub fn print_stderr(&mut self, line: &str) {
+        let _ = writeln!(self.stderr, "{line}");
+        let _ = self.stderr.flush();
+    }
+}
+
+/// Output stream that captures what a command prints.
+#[derive(Clone, Default)]
+pub(crate) struct CapturedOutput(Arc<Mutex<Vec<u8>>>);
+
+impl CapturedOutput {
+    /// Returns the captured output. Everything that commands print is UTF-8.
+    pub(crate) fn text(&self) -> String {
+        let bytes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+}
+
+impl Write for CapturedOutput {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,6 @@
+//! The process and its terminal: streams, questions, variables and signals. Tests replace all but the signals.
+
+pub mod ask;
+pub mod environment;
+pub mod io;
+pub(crate) mod signals;

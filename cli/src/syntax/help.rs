@@ -1,0 +1,207 @@
+//! Help pages that fit a screen: a description, the command's own options, and examples.
+//!
+//! clap renders a copy of the command, always in its compact layout. The options that all commands share are on one page
+//! of their own, `kr help options`.
+
+use std::ffi::OsString;
+
+use clap::{Arg, Args as _, Command};
+
+use crate::args::{GLOBAL, GlobalArgs};
+use crate::output::options::{HEADING as OUTPUT, ViewArgs};
+use crate::output::watch_option;
+use crate::syntax::split_line::SplitLine;
+
+/// Headings in the list of commands, each with its first command. [`crate::commands::Command`] defines the order.
+const TOP_HEADINGS: &[(&str, &str)] = &[
+    ("Everyday work", "dev"),
+    ("Health", "pulse"),
+    ("Operations", "cluster"),
+    ("Security", "acl"),
+    ("Automation, history and setup", "wait"),
+];
+
+/// Headings in the list of the verbs of `kr dev`.
+const DEV_HEADINGS: &[(&str, &str)] = &[
+    ("Clusters", "up"),
+    ("Watching", "logs"),
+    ("Faults", "fault"),
+    ("Security", "acls"),
+    ("Apache Kafka", "export"),
+];
+
+/// Headings in the list of the verbs of `kr migrate`.
+const MIGRATE_HEADINGS: &[(&str, &str)] = &[
+    ("All that a migration needs, with the scripts of prepare", "prepare"),
+    ("Further checks", "check"),
+    ("Single parts and other tools", "config"),
+];
+
+/// Stands for the blanks in an example while clap wraps the help, so that the example can be pasted.
+const NO_BREAK_SPACE: &str = "\u{a0}";
+
+const TEMPLATE: &str = "{before-help}{usage-heading} {usage}\n\n{all-args}{after-help}";
+const WIDTH_MAX: usize = 100;
+
+/// Number of own options above which `-h` describes only the common ones, and names the others.
+const OPTIONS_MAX: usize = 14;
+/// Options that are common although they have no short name and are in no example.
+const COMMON: [&str; 7] = ["commit", "dry-run", "file", "fresh", "name", "port", "set"];
+
+/// Turns `kr help topic list` into `kr topic list --help`.
+pub(crate) fn as_option(mut words: Vec<OsString>) -> Vec<OsString> {
+    if words.get(1).is_some_and(|word| word == "help") {
+        words.remove(1);
+        words.push("--help".into());
+    }
+    words
+}
+
+/// Returns the page of `kr help options`.
+pub(crate) fn shared_options() -> String {
+    let command =
+        ViewArgs::augment_args(GlobalArgs::augment_args(Command::new("kr"))).arg(watch_option::arg());
+    let about = "Global options work before and after any command. Output options work with the commands that list, \
+        describe or change something. `kr --version` prints the version.";
+    let command = command.before_help(about).help_template("{before-help}{all-args}");
+    command.disable_help_flag(true).max_term_width(WIDTH_MAX).render_help().to_string()
+}
+
+/// Returns the help of the command that a line names, for a terminal with this number of columns.
+pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
+    let SplitLine { command, path, .. } = SplitLine::of(root, words);
+    let is_long = words.iter().any(|word| word == "--help");
+    let about = command.get_long_about().filter(|_| is_long).or(command.get_about());
+    let examples = command.get_after_long_help().filter(|_| is_long).or(command.get_after_help());
+    let examples = examples.map(ToString::to_string).unwrap_or_default();
+    let omitted = if is_long { Vec::new() } else { rare_options(command, &examples) };
+    let footer = footer(command, &omitted);
+    let is_new = |global: &&Arg| command.get_arguments().all(|own| own.get_id() != global.get_id());
+    let globals =
+        root.get_arguments().filter(|arg| matches!(arg.get_short(), Some('b' | 'c'))).filter(is_new);
+    let is_root = path.is_empty();
+    let mut shown = command
+        .clone()
+        .args(globals)
+        .mut_args(|arg| {
+            match is_root
+                || is_on_shared_page(&arg)
+                || omitted.iter().any(|rare| rare.get_id() == arg.get_id())
+            {
+                true => arg.hide(true),
+                false => compact(arg, is_long),
+            }
+        })
+        .bin_name(format!("kr {}", path.join(" ")).trim_end())
+        .disable_help_flag(true)
+        .disable_version_flag(true)
+        .disable_help_subcommand(true)
+        .term_width(columns.map_or(WIDTH_MAX, usize::from).min(WIDTH_MAX))
+        .help_template(TEMPLATE)
+        .before_help(about.cloned().unwrap_or_default())
+        .after_help(format!("{}\n\n{footer}", after_options(&examples, is_long)).trim_start().to_owned());
+    with_headings(&path.join(" "), shown.render_help().to_string().replace(NO_BREAK_SPACE, " "))
+}
+
+fn is_shared(arg: &Arg) -> bool {
+    matches!(arg.get_help_heading(), Some(GLOBAL | OUTPUT))
+}
+
+/// Returns true if only `kr help options` describes an option.
+fn is_on_shared_page(arg: &Arg) -> bool {
+    is_shared(arg) && !matches!(arg.get_short(), Some('b' | 'c' | 'o'))
+}
+
+/// Returns the options of a large command that `-h` only names.
+fn rare_options<'c>(command: &'c Command, examples: &str) -> Vec<&'c Arg> {
+    let mut own: Vec<&Arg> =
+        command.get_arguments().filter(|arg| !arg.is_hide_set() && !is_shared(arg)).collect();
+    let is_large = own.len() > OPTIONS_MAX;
+    let is_common = |name: &str| {
+        COMMON.contains(&name)
+            || examples.split_whitespace().any(|word| word.strip_prefix("--") == Some(name))
+    };
+    own.retain(|arg| {
+        is_large
+            && arg.get_short().is_none()
+            && !arg.is_required_set()
+            && !arg.get_long().is_none_or(is_common)
+    });
+    own
+}
+
+/// Names the options that the page does not describe, and the pages that do.
+fn footer(command: &Command, omitted: &[&Arg]) -> String {
+    let names = |args: &[&Arg]| {
+        args.iter().filter_map(|arg| Some(format!("--{}", arg.get_long()?))).collect::<Vec<_>>().join(", ")
+    };
+    let of_output = |arg: &&Arg| arg.get_help_heading() == Some(OUTPUT) && is_on_shared_page(arg);
+    let shared = match names(&Vec::from_iter(command.get_arguments().filter(of_output))).as_str() {
+        "" => "See `kr help options` for all global options.".to_owned(),
+        output => format!("See `kr help options` for {output} and all global options."),
+    };
+    if omitted.is_empty() { shared } else { format!("See --help for {}.\n{shared}", names(omitted)) }
+}
+
+/// Puts the details of an argument into its short help: the meanings of its values, and its default on a line of its own.
+fn compact(mut arg: Arg, is_long: bool) -> Arg {
+    if !is_long {
+        return arg;
+    }
+    let mut help = arg.get_long_help().or(arg.get_help()).map(ToString::to_string).unwrap_or_default();
+    let defaults: Vec<_> = arg.get_default_values().iter().map(|value| value.to_string_lossy()).collect();
+    if !defaults.is_empty() && !arg.is_hide_default_value_set() {
+        help += &format!(" [default: {}]", defaults.join(" "));
+    }
+    help = help.replace(" [default: ", "\n[default: ");
+    if !arg.get_action().takes_values() {
+        return arg.help(help);
+    }
+    let mut values = arg.get_possible_values();
+    values.retain(|value| !value.is_hide_set() && !arg.is_hide_possible_values_set());
+    if values.iter().any(|value| value.get_help().is_some()) {
+        for value in values {
+            let meaning = value.get_help().map(|help| format!(": {help}")).unwrap_or_default();
+            help += &format!("\n- {}{meaning}", value.get_name());
+        }
+        arg = arg.hide_possible_values(true);
+    }
+    let is_positional = arg.is_positional();
+    arg.help(help).hide_default_value(true).next_line_help(is_positional)
+}
+
+/// Returns true if a paragraph after the options has sentences, and neither examples nor a table.
+pub(crate) fn is_prose(paragraph: &str) -> bool {
+    !paragraph.lines().any(|line| line.starts_with(' '))
+}
+
+/// Prepares the text after the options for wrapping. Only `--help` has its prose.
+fn after_options(text: &str, is_long: bool) -> String {
+    let line = |line: &str| {
+        if line.starts_with("  ") && line.contains("kr ") {
+            line.replace(' ', NO_BREAK_SPACE)
+        } else {
+            line.to_owned()
+        }
+    };
+    let paragraphs = text.split("\n\n").filter(|paragraph| is_long || !is_prose(paragraph));
+    let paragraphs = paragraphs.map(|paragraph| match is_prose(paragraph) {
+        true => paragraph.replace('\n', " "),
+        false => paragraph.lines().map(line).collect::<Vec<_>>().join("\n"),
+    });
+    paragraphs.collect::<Vec<_>>().join("\n\n")
+}
+
+/// Adds headings to a long list of commands. They are indented, so that all commands stay in the section `Commands:`,
+/// where scripts look for them.
+fn with_headings(path: &str, page: String) -> String {
+    let headings = match path {
+        "" => TOP_HEADINGS,
+        "dev" => DEV_HEADINGS,
+        "migrate" => MIGRATE_HEADINGS,
+        _ => &[],
+    };
+    headings.iter().fold(page, |page, (heading, first)| {
+        page.replacen(&format!("\n  {first} "), &format!("\n {heading}\n  {first} "), 1)
+    })
+}
