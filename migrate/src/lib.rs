@@ -16,7 +16,6 @@ pub mod checks;
 pub mod config;
 pub mod convert;
 pub mod folder;
-mod java;
 pub mod model;
 mod parallel;
 pub mod password;

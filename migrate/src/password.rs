@@ -15,10 +15,9 @@ use base64::engine::general_purpose::STANDARD;
 use cbc::cipher::block_padding::Pkcs7;
 use cbc::cipher::{BlockModeDecrypt, BlockModeEncrypt, KeyIvInit};
 use kr_client::options::Secret;
+use kr_kafka::java;
 use ring::aead::{AES_128_GCM, AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use ring::pbkdf2;
-
-use crate::java;
 
 /// Limit for the iteration count, far above real values, so that bad input cannot stall the reader.
 const MAX_ITERATIONS: u32 = 10_000_000;

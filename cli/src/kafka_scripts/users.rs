@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use kr_devcluster::ClusterDir;
-use kr_records::number::java_number;
+use kr_text::java_number::java_number;
 use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};

@@ -15,6 +15,7 @@ pub mod features;
 pub mod finding;
 pub mod image_release;
 pub mod jaas;
+pub mod java;
 pub mod listener;
 pub mod principal_rules;
 pub mod profile;

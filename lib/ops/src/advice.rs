@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::{BrokerState, Cause, Facts, Proposal, Remedy};
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::MetadataStore;
 use kr_wire::ids::NodeId;
 
@@ -15,7 +16,7 @@ use crate::config::key_change::KeyChange;
 use crate::reassign::order::demote;
 use crate::reassign::plan::{BalanceMeasure, PlanCluster, drain};
 use crate::review::Reviewed;
-use crate::review::state::{MIN_ISR, State};
+use crate::review::state::State;
 
 /// Returns the causes of a cluster's problems with their reviewed advice, the most urgent first.
 pub fn diagnose(facts: &Facts) -> Vec<Cause> {

@@ -1,6 +1,6 @@
 //! Numbers as Kafka's serializers for Java write them: big-endian, with a fixed length and without a schema id.
 
-use std::fmt;
+use kr_text::java_number::java_number;
 
 kr_text::named_enum! {
     /// Type of a number, named as in Java.
@@ -98,16 +98,6 @@ impl NumberType {
         let is_binary = bytes.first() == Some(&0);
         [Self::Int, Self::Long].into_iter().find(|number| is_binary && number.size() == bytes.len())
     }
-}
-
-/// Formats a number like `Double.toString` and `Float.toString`.
-pub fn java_number<T: Copy + Into<f64> + fmt::Debug + fmt::UpperExp>(number: T) -> String {
-    let magnitude = number.into().abs();
-    if magnitude == 0.0 || (1e-3..1e7).contains(&magnitude) {
-        return format!("{number:?}");
-    }
-    let text = format!("{number:E}").replace("inf", "Infinity");
-    if text.contains('.') { text } else { text.replace('E', ".0E") }
 }
 
 #[cfg(test)]

@@ -19,6 +19,7 @@ pub mod duration;
 pub mod env_file;
 pub mod escape;
 pub mod file;
+pub mod java_number;
 pub mod json;
 pub mod list;
 pub mod local_time;

@@ -4,13 +4,13 @@ use std::net::Ipv6Addr;
 
 use kr_client::options::Secret;
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::java;
 use kr_kafka::properties::Properties;
 
 use super::properties::migrating_controllers;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::effective::ENCODER_SECRET;
 use crate::convert::{is_mechanism, quota_problem, scram};
-use crate::java;
 use crate::model::DEFAULT_ENTITY;
 use crate::password::{decode, is_password};
 use crate::source::names::Lookup;

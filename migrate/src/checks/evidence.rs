@@ -27,5 +27,5 @@ pub(crate) fn is_copied(model: &Model) -> bool {
 
 /// Ids of the brokers that run, by their registrations in ZooKeeper.
 pub(crate) fn registered(model: &Model) -> BTreeSet<i32> {
-    model.brokers.keys().filter_map(|name| crate::java::parse_int(name)).collect()
+    model.brokers.keys().filter_map(|name| kr_kafka::java::parse_int(name)).collect()
 }

@@ -5,6 +5,7 @@ use std::num::NonZeroU32;
 
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::jaas;
+use kr_kafka::java::url_decode;
 use kr_kafka::properties::{Properties, has_placeholder, login_key};
 use kr_kafka::scram::{Hash, ScramMechanism};
 
@@ -13,7 +14,6 @@ use super::{Check, Facts, Input, Rule};
 use crate::config::missing_login;
 use crate::config::principal::NodeListener;
 use crate::convert::scram;
-use crate::java::url_decode;
 use crate::model::Model;
 use crate::timeline::Step;
 

@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::java;
 use kr_kafka::listener::split_name;
 
 use super::{Check, Facts, Input, Rule, is_copied};
-use crate::java;
 use crate::model::{BrokerNode, Read};
 use crate::timeline::Step;
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 
@@ -13,7 +14,6 @@ use crate::timeline::Step;
 
 /// Number of the check that names the topics which a restart stops.
 pub const STOPPED_BY_RESTART: &str = "T21";
-const MIN_ISR: &str = "min.insync.replicas";
 
 pub(super) const CHECKS: &[Check] = &[Check {
     id: STOPPED_BY_RESTART,

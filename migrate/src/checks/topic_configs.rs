@@ -5,9 +5,9 @@
 
 use kr_kafka::configs;
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::java;
 
 use super::{Check, Facts, Input, Rule};
-use crate::java;
 use crate::timeline::Step;
 
 /// Smallest `segment.bytes` of Kafka 3.9: the overhead of one record.

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::java;
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::{ConfigRecord, MetadataRecord};
 
 use super::Settings;
 use super::batches::Batches;
-use crate::java;
 use crate::model::{Config, DEFAULT_ENTITY, Model, NodeProblem};
 use crate::password::{self, is_password};
 

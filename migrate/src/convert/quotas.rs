@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::java;
 use kr_kafka::scram::ScramMechanism;
 use kr_wire::metadata_records::{ClientQuotaRecord, MetadataRecord, QuotaEntity, UserScramCredentialRecord};
 
 use super::batches::Batches;
 use super::sync;
-use crate::java;
 use crate::model::{Config, DEFAULT_ENTITY, Model, NodeProblem, Read};
 
 /// The fields of a credential.

@@ -1,10 +1,10 @@
 //! Metadata for a rehearsal: the result of the migration, adapted to a cluster without data.
 
+use kr_kafka::java;
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::{LeaderRecoveryState, MetadataRecord, PartitionRecord, RegisterBrokerRecord};
 
 use super::{Conversion, Settings, write_checkpoint};
-use crate::java;
 use crate::model::Model;
 use crate::password::is_password;
 

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
+use kr_kafka::java;
 use kr_wire::metadata_records::{ClientQuotaRecord, MetadataRecord};
 
-use crate::java;
 use crate::model::{Config, DEFAULT_ENTITY, Model, NodeProblem, Read, Topic};
 
 /// Quotas of users and clients that are 64-bit integers.

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use kr_kafka::acl::{AclOperation, FILTER_ANY, PatternType, Permission, ResourceType};
+use kr_kafka::java;
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
 use super::json::{Fields, Json, other};
 use super::read::{NodeProblem, Read};
-use crate::java;
 use crate::tree::Tree;
 
 /// Stores by pattern type: Kafka's number and the path.

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::java;
 use kr_kafka::listener::SecurityProtocol;
 use serde_json::{Map, Value};
 
 use super::json::{Fields, Json, other};
 use super::read::{Read, optional};
-use crate::java;
 use crate::tree::{Node, Tree};
 
 /// A broker's registration.

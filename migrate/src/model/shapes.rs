@@ -3,8 +3,9 @@
 //! The table covers only the layout; the other files of the model read the contents. Top-level nodes that are not in
 //! the table belong to other applications, or to consumers older than 0.9.
 
+use kr_kafka::java;
+
 use super::DEFAULT_ENTITY;
-use crate::java;
 use crate::tree::{Node, Tree};
 
 /// Effect of an unknown child on Kafka.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::java;
+
 use super::acls::principal;
 use super::json::{Fields, Json, other};
 use super::read::{Read, children};
-use crate::java;
 use crate::tree::Tree;
 
 const TOKENS: &str = "/delegation_token/tokens";

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::java;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId, Uuid};
 use serde_json::{Map, Value};
 
 use super::json::{Fields, Json, int, other};
 use super::read::{Read, children, optional};
-use crate::java;
 use crate::tree::{Node, Tree};
 
 /// Parent node of all topics.

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::java;
+
 use crate::checks::Verdict;
-use crate::java;
 use crate::model::{Controller, MigrationNode, Model, Read};
 use crate::source::kafka::KafkaNode;
 use crate::source::log_facts::LogFacts;

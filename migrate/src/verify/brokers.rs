@@ -11,14 +11,13 @@ use kr_client::admin::{
     Acl, ConfigEntry, ConfigSource, ConfigTarget, QuotaEntity, QuotaValues, ScramCredential,
 };
 use kr_client::cluster_view::Topic;
-use kr_kafka::configs::{self, Kind, Update};
+use kr_kafka::configs::{self, Update};
 use kr_kafka::scram::ScramMechanism;
 use kr_metadata::image::{Image, ResourceType};
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
 use super::{CREDENTIAL, Comparison, Difference, Key, facts, quota_entity};
-use crate::java;
 use crate::model::describe_acl;
 use crate::password::is_password;
 
@@ -99,19 +98,7 @@ fn not_in_effect(id: NodeId, entry: &ConfigEntry, log: &Image) -> Option<Differe
 /// Returns true if two texts are the same value of a broker config. Brokers report values as they have parsed them,
 /// and with the placeholders of config providers resolved, so a placeholder may be any value.
 fn is_same_value(name: &str, one: &str, other: &str) -> bool {
-    let (one, other) = (one.trim(), other.trim());
-    let is_same_parsed = match configs::broker_key(name).map(|key| key.kind) {
-        Some(Kind::Boolean) => one.eq_ignore_ascii_case(other),
-        Some(Kind::List) => configs::list(one).eq(configs::list(other)),
-        Some(Kind::Short | Kind::Int | Kind::Long) => {
-            java::parse_long(one).is_some_and(|one| Some(one) == java::parse_long(other))
-        }
-        Some(Kind::Double) => {
-            java::parse_double(one).is_some_and(|one| Some(one) == java::parse_double(other))
-        }
-        _ => false,
-    };
-    one == other || is_same_parsed || other.contains("${")
+    configs::is_same_broker_value(name, one, other) || other.contains("${")
 }
 
 fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {

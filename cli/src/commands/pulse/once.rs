@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kr_collect::NodeRequest;
 use kr_health::Expectations;
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::MetadataStore;
 use kr_kafka::rules::Rule;
 use kr_monitor::clock::system_time;
@@ -14,9 +15,7 @@ use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::hedge::Hedge;
 use kr_monitor::poller::{self, PollOptions, PollerCommand, connectors, diagnosis, requests};
 use kr_monitor::requests::Purpose;
-use kr_monitor::snapshot::{
-    Broker, MIN_ISR, Observation, ObservedValue, Search, Source, TopicList, UnknownReason,
-};
+use kr_monitor::snapshot::{Broker, Observation, ObservedValue, Search, Source, TopicList, UnknownReason};
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 use tokio::sync::mpsc;

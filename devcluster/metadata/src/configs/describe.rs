@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_kafka::configs::{
     CLIENT_METRICS_KEYS, GROUP_KEYS, Key, REMOVED_TOPIC_KEYS, TOPIC_KEYS, Update, broker_key, broker_keys,
-    listener_key,
+    described_form, listener_key,
 };
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
@@ -12,7 +12,6 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
 
 use super::Scope;
-use super::normal_form::normal_form;
 use super::scope::{BROKER_TIERS, Source, broker_names, convert_unit};
 use crate::image::ResourceType;
 use crate::refusal::Refusal;
@@ -105,7 +104,7 @@ impl<'a> Scope<'a> {
         keys.map(|key| {
             let mut synonyms = synonyms(key);
             if let Some(own) = self.configs.get(kind, name, key.name) {
-                synonyms.insert(0, (key.name.to_owned(), Some(normal_form(key, own)), own_source));
+                synonyms.insert(0, (key.name.to_owned(), Some(described_form(key, own)), own_source));
             }
             let source = synonyms.first().map_or(Source::Default, |s| s.2);
             let value = match (kind, synonyms.first()) {
@@ -114,7 +113,7 @@ impl<'a> Scope<'a> {
                 (_, Some((_, value, _))) => value.clone(),
                 (_, None) => key.default.map(str::to_owned),
             };
-            let value = value.map(|value| normal_form(key, &value));
+            let value = value.map(|value| described_form(key, &value));
             result(key.name, value, source, synonyms, Some(key), options)
         })
         .collect()
@@ -176,7 +175,7 @@ impl<'a> Scope<'a> {
         let value = BROKER_TIERS.iter().find_map(|tier| self.in_tier(*tier, name));
         // Only the keys without a listener prefix are parsed.
         let value = value
-            .map(|value| broker_key(name).map_or_else(|| value.to_owned(), |key| normal_form(key, value)));
+            .map(|value| broker_key(name).map_or_else(|| value.to_owned(), |key| described_form(key, value)));
         result(name, value, source, synonyms, key, options).with_read_only(is_read_only(name))
     }
 

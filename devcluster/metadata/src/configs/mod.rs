@@ -5,7 +5,6 @@
 //! of the key. Dynamic values are stored in the image, and only the controller changes them.
 
 mod describe;
-mod normal_form;
 mod scope;
 mod validate;
 

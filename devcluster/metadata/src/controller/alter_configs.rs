@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::configs::{self, Kind, list};
 use kr_kafka::topic_name;
 use kr_wire::error_code::ErrorCode;
@@ -22,8 +23,6 @@ use super::{Call, Controller, Outcome};
 use crate::configs::{validate_client_metrics, validate_group, validate_topic};
 use crate::image::ResourceType;
 use crate::refusal::Refusal;
-
-const MIN_ISR: &str = "min.insync.replicas";
 
 /// Resource type and name in a request.
 type Resource = (i8, StrBytes);

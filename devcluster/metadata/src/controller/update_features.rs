@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::features::{
     self, ELR_VERSION, KRAFT_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
 };
@@ -214,7 +215,6 @@ impl Controller {
     /// With ELR, `min.insync.replicas` applies to the whole cluster. Sets it explicitly, and deletes the values of
     /// single brokers (KIP-966).
     pub(super) fn store_min_isr(&self) -> Vec<MetadataRecord> {
-        const MIN_ISR: &str = "min.insync.replicas";
         let configs = self.image.committed().configs();
         let record = |resource: &str, value: Option<String>| -> MetadataRecord {
             ConfigRecord {

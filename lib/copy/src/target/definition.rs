@@ -1,6 +1,6 @@
 //! Compares the partitions and configs of a target topic with those of its source. Replicas are not compared.
 
-use kr_ops::manifest::config_value::is_same_value;
+use kr_kafka::configs::is_same_value;
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::report::Failure;
 use kr_ops::topic::retention::{TopicConfigs, configs_to_keep_as_much, limit};

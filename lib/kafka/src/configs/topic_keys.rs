@@ -343,3 +343,8 @@ pub const TOPIC_KEYS: &[Key] = &[
         "Allows share groups to use the topic as a dead-letter topic.",
     ),
 ];
+
+/// Returns the topic key with this name.
+pub fn topic_key(name: &str) -> Option<&'static Key> {
+    TOPIC_KEYS.iter().find(|key| key.name == name)
+}

@@ -8,13 +8,14 @@ use kr_client::admin::{
     QuorumReplica as Replica, QuorumStatus, TopicPartition,
 };
 use kr_client::{Error, ErrorClass};
+use kr_kafka::configs::MIN_ISR;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::messages::metadata_response::{MetadataResponse, MetadataResponseTopic};
 
 use crate::snapshot::{
-    Directory, Group, GroupDetail, GroupMember, GroupOffset, Known, MIN_ISR, Partition, Quorum,
-    QuorumReplica, Time, TopicColumns, TopicConfig, TopicList, Topics, UnknownReason,
+    Directory, Group, GroupDetail, GroupMember, GroupOffset, Known, Partition, Quorum, QuorumReplica, Time,
+    TopicColumns, TopicConfig, TopicList, Topics, UnknownReason,
 };
 
 /// First version of Metadata with reliable leader epochs (KAFKA-9212).

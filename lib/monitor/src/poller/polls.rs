@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kr_client::{Client, Error};
 use kr_collect::NodeRequest;
+use kr_kafka::configs::MIN_ISR;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
 use super::groups::GroupRequest;
@@ -18,7 +19,7 @@ use crate::poller::DataRequest;
 use crate::poller::displayed::DisplayedContent;
 use crate::poller::schedule::PollTask;
 use crate::snapshot::unrecorded::UnrecordedObservation;
-use crate::snapshot::{Broker, MIN_ISR, Observation, ObservedValue, Source, TopicColumns, TopicList};
+use crate::snapshot::{Broker, Observation, ObservedValue, Source, TopicColumns, TopicList};
 
 /// Maximum time for a connection attempt that checks whether a broker can be reached.
 const REACH_WAIT: Duration = Duration::from_secs(3);

@@ -8,10 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_kafka::configs::MIN_ISR;
 use kr_wire::time::Mono;
 
 use crate::event::{Change, Event};
-use crate::snapshot::{MIN_ISR, TopicChange, TopicColumns, TopicConfig};
+use crate::snapshot::{TopicChange, TopicColumns, TopicConfig};
 
 /// Maximum number of topics per request.
 const BATCH: usize = 200;

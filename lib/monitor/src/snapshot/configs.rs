@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use super::{Known, TopicConfig, UnknownReason};
+use kr_kafka::configs::MIN_ISR;
 
-/// Config that determines whether writes with acks=all are rejected.
-pub const MIN_ISR: &str = "min.insync.replicas";
+use super::{Known, TopicConfig, UnknownReason};
 
 impl TopicConfig {
     /// Returns true if a config is set on the topic itself.

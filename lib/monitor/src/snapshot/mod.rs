@@ -33,7 +33,7 @@ use serde_with::{As, DeserializeAs, Same, SerializeAs};
 use crate::stored_as::{ErrFirst, ListOf, Micros};
 
 pub use columns::{Partition, TopicChange, TopicColumns, TopicList};
-pub use configs::{MIN_ISR, min_isr};
+pub use configs::min_isr;
 pub use diagnosis::{HiddenLists, Search};
 pub use groups::{GroupReport, PartitionReport, ReportedFinding, ReportedOwner};
 

@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use crate::snapshot::{MIN_ISR, Source, Time, min_isr};
+use kr_kafka::configs::MIN_ISR;
+
+use crate::snapshot::{Source, Time, min_isr};
 
 use super::ClusterState;
 

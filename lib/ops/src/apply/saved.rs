@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
+use kr_kafka::configs::is_same_value;
 use kr_kafka::quota::QuotaValues;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster_state::read_to_compare;
 use crate::error::{Kind, OpsError};
-use crate::manifest::config_value::is_same_value;
 use crate::manifest::plan::Change;
 use crate::manifest::{Manifest, Object, Topic, User};
 use crate::passwords::PasswordSource;

@@ -8,11 +8,9 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget};
 use kr_client::undo::ConfigsBefore;
-use kr_kafka::configs::{TOPIC_KEYS, normal_form};
+use kr_kafka::configs::{TOPIC_KEYS, is_same_value, normal_form};
 use kr_kafka::secret_keys::is_secret;
 use kr_wire::ids::NodeId;
-
-use crate::manifest::config_value::is_same_value;
 
 /// Function that returns the name of a resource for messages and failures.
 pub type TargetName = fn(&ConfigTarget) -> String;

@@ -1,8 +1,6 @@
 //! Config values with units. Kafka only accepts numbers of milliseconds and bytes; users can write `7d` and `1Gi`.
 //! Lists may be in the square brackets that `kafka-configs` requires.
 
-use std::collections::BTreeSet;
-
 use kr_text::duration::parse_duration;
 use kr_text::size::parse_bytes;
 
@@ -39,22 +37,6 @@ pub fn in_kafkas_unit(key: &str, value: &str) -> String {
     converted.unwrap_or_else(|| value.to_owned())
 }
 
-/// Returns true if a broker reads both texts as the same value. It reports values in its own spelling: `0.5` for
-/// `0.50`, `true` for `True`, and lists without blanks.
-pub fn is_same_value(one: &str, other: &str) -> bool {
-    let (one, other) = (one.trim(), other.trim());
-    if let (Ok(one), Ok(other)) = (one.parse::<i128>(), other.parse::<i128>()) {
-        return one == other;
-    }
-    if let (Ok(one), Ok(other)) = (one.parse::<f64>(), other.parse::<f64>()) {
-        return one.total_cmp(&other).is_eq();
-    }
-    if ["true", "false"].iter().any(|word| one.eq_ignore_ascii_case(word)) {
-        return one.eq_ignore_ascii_case(other);
-    }
-    one.split(',').map(str::trim).collect::<BTreeSet<_>>() == other.split(',').map(str::trim).collect()
-}
-
 /// Returns true for the topic configs that throttle a reassignment. They name brokers and last only as long as it does.
 pub fn is_throttle(key: &str) -> bool {
     key.ends_with(".replication.throttled.replicas")
@@ -76,20 +58,6 @@ mod tests {
             ("cleanup.policy", "7d", "7d"),
         ] {
             assert_eq!(in_kafkas_unit(key, value), wanted, "{key}={value}");
-        }
-    }
-
-    #[test]
-    fn spellings_of_one_value_are_the_same() {
-        for (one, other) in
-            [("0.50", "0.5"), ("1", "1.0"), ("True", "true"), ("delete, compact", "compact,delete")]
-        {
-            assert!(is_same_value(one, other), "{one}");
-        }
-        for (one, other) in
-            [("9223372036854775807", "9223372036854775806"), ("true", "false"), ("", "delete")]
-        {
-            assert!(!is_same_value(one, other), "{one}");
         }
     }
 

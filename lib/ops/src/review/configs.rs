@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::ConfigTarget;
 use kr_client::safety::Operation;
 use kr_health::nodes::Settings;
+use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
 
-use super::state::{MIN_ISR, State};
+use super::state::State;
 use super::verdict::{Review, Risk, Step, Warning};
 use super::{elections, judge, limits, predict};
 use crate::config::key_change::{KeyChange, TargetName};

@@ -3,12 +3,13 @@
 use kr_client::admin::{Election, TopicPartition};
 use kr_client::safety::Operation;
 use kr_health::partition::{ReplicaRow, describe_survivors, most_complete};
+use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use super::predict::{self, Placement};
-use super::state::{MIN_ISR, State};
+use super::state::State;
 use super::verdict::{Review, Risk, Step, Warning};
 
 /// Hint of the refusals that protect the most complete replica.

@@ -3,8 +3,8 @@
 use kr_client::Client;
 use kr_client::admin::{AclOperation, ConfigEdit, ConfigTarget};
 use kr_collect::config_values;
+use kr_kafka::configs::MIN_ISR;
 
-use super::state::MIN_ISR;
 use crate::change::{Change, FeatureLevel};
 use crate::config::edit;
 use crate::config::key_change::KeyChange;

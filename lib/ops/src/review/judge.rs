@@ -10,9 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::TopicPartition;
 use kr_health::checks::{self, Finding};
 use kr_health::{Cause, CheckId, Facts, Family, Severity, Target, diagnose};
+use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
 
-use super::state::{MIN_ISR, State};
+use super::state::State;
 use super::verdict::{PredictedPartition, Review, Risk, Warning};
 use super::{predict, wait};
 

@@ -4,6 +4,7 @@ use kr_client::Address;
 use kr_client::admin::UpgradeType;
 use kr_client::safety::Operation;
 use kr_health::FaultTolerance;
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, downgrade_loses_metadata};
 use kr_kafka::profile::MetadataStore;
 use kr_text::count::counted;
@@ -11,7 +12,7 @@ use kr_wire::ids::{DirectoryId, NodeId};
 
 use super::features::enables_eligible_leaders;
 use super::predict;
-use super::state::{MIN_ISR, State};
+use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use crate::change::FeatureLevel;
 use crate::cluster::feature::format_level;

@@ -9,12 +9,11 @@ use kr_client::admin::{ConfigTarget, Election, NewTopic, Reassignment, TopicPart
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::Facts;
 use kr_health::nodes::{Setting, Settings};
-use kr_kafka::configs::normal_form;
+use kr_kafka::configs::{MIN_ISR, normal_form};
 use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_kafka::rules::Rule;
 use kr_wire::ids::{NodeId, PartitionId};
 
-use super::state::MIN_ISR;
 use crate::config::key_change::KeyChange;
 use crate::partition::election::{ExpectedResult, predict_result};
 

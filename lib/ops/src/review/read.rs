@@ -16,6 +16,7 @@ use kr_collect::config_values;
 use kr_health::nodes::Settings;
 use kr_health::{Data, Facts};
 use kr_kafka::acl::VISIBILITY_PROBE;
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::throttle_keys::RATES;
@@ -24,7 +25,7 @@ use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use super::features::enables_eligible_leaders;
-use super::state::{AccessState, Caller, MIN_ISR, ScramLogin, State};
+use super::state::{AccessState, Caller, ScramLogin, State};
 use super::{limits, predict};
 use crate::acl::authorizer::{Authorizer, broker_configs, knows_subnets, super_users, why_not_enforced};
 use crate::acl::right::Right;

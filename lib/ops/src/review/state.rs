@@ -16,9 +16,6 @@ use crate::acl::right::Right;
 use crate::partition::observe::Replicas;
 use crate::topic::readers::Reader;
 
-/// Name of the config with the number of replicas that a write with `acks=all` needs.
-pub const MIN_ISR: &str = "min.insync.replicas";
-
 /// State of a cluster, as far as the changes need it.
 #[derive(Clone, Debug, Default)]
 pub struct State {

@@ -9,11 +9,12 @@ use kr_client::Client;
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
 use kr_health::{Facts, MinIsr, Replication};
+use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
 
 use super::predict::{self, Placement};
 use super::read;
-use super::state::{MIN_ISR, State};
+use super::state::State;
 use super::verdict::{Review, Warning};
 use crate::change::Change;
 use crate::config::key_change::KeyChange;

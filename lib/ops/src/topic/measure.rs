@@ -11,13 +11,11 @@ use kr_client::admin::{ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPart
 use kr_client::cluster_view::{Partition, Topic};
 use kr_collect::config_values;
 use kr_health::MinIsr;
+use kr_kafka::configs::MIN_ISR;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
 use super::partition_set::PartitionSet;
-
-/// Config with the number of replicas that must have a record before it is acknowledged (acks=all).
-const MIN_ISR: &[&str] = &["min.insync.replicas"];
 
 /// Offsets of partitions, without unknown ones.
 pub type Offsets = BTreeMap<TopicPartition, Offset>;
@@ -156,9 +154,9 @@ pub async fn min_isr_by_name<'a>(
     let targets: Vec<ConfigTarget> = names.map(|name| ConfigTarget::Topic(name.to_owned())).collect();
     let profile = client.profile().await;
     let known = |(name, values): (String, BTreeMap<String, String>)| {
-        Some((name, MinIsr::new(values.get(MIN_ISR[0])?.parse().ok()?, profile)))
+        Some((name, MinIsr::new(values.get(MIN_ISR)?.parse().ok()?, profile)))
     };
-    config_values(client, targets.into_iter(), MIN_ISR).await.into_iter().filter_map(known).collect()
+    config_values(client, targets.into_iter(), &[MIN_ISR]).await.into_iter().filter_map(known).collect()
 }
 
 /// Returns the effective value of a numeric config on one of the brokers, if it can be read.

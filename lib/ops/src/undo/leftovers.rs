@@ -6,10 +6,11 @@ use kr_client::Client;
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::{TopicBefore, UndoData};
+use kr_kafka::configs::is_same_value;
 use kr_text::count::counted;
 
 use crate::error::OpsError;
-use crate::manifest::config_value::{is_same_value, is_throttle};
+use crate::manifest::config_value::is_throttle;
 use crate::observer::Observer;
 use crate::report::Failure;
 use crate::topic::deletion::definitions;

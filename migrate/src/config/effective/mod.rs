@@ -131,7 +131,7 @@ pub fn is_same(one: Option<&str>, other: Option<&str>) -> Option<bool> {
     match (one, other) {
         _ if one == other => Some(true),
         (Some(one), Some(other)) if has_placeholder(one) || has_placeholder(other) => None,
-        (Some(one), Some(other)) => Some(one.split(',').map(str::trim).eq(other.split(',').map(str::trim))),
+        (Some(one), Some(other)) => Some(kr_kafka::configs::has_same_elements(one, other)),
         _ => Some(false),
     }
 }

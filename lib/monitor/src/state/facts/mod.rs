@@ -12,6 +12,7 @@ use kr_client::admin::{self, ClusterNode, QuorumNode, QuorumStatus, Reassignment
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::nodes::{NodeFacts, Setting};
 use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of};
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_ops::advice::{advise, diagnose};
 use kr_wire::ids::{DirectoryId, NodeId, PartitionId, parse_uuid_text};
@@ -19,7 +20,7 @@ use kr_wire::ids::{DirectoryId, NodeId, PartitionId, parse_uuid_text};
 use super::diagnosis::ObservedNodes;
 use super::{ClusterState, history};
 use crate::requests::Purpose;
-use crate::snapshot::{self, Broker, MIN_ISR, Quorum, QuorumReplica, TopicColumns, UnknownReason};
+use crate::snapshot::{self, Broker, Quorum, QuorumReplica, TopicColumns, UnknownReason};
 
 /// Number of healthy partitions in the facts. They show between which brokers replication works.
 const HEALTHY_MAX: usize = 500;

@@ -13,10 +13,11 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::acl::Acl;
+use kr_kafka::configs::is_same_value;
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 
 pub use self::change::{Action, Change, Difference, Stage};
-use crate::manifest::config_value::{is_same_value, is_throttle};
+use crate::manifest::config_value::is_throttle;
 use crate::manifest::model::{Manifest, Object, Topic, User};
 use crate::manifest::scope::Scope;
 

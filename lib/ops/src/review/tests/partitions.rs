@@ -7,6 +7,7 @@ use kr_client::admin::{
 use kr_client::undo::QuotaBefore;
 use kr_health::nodes::Settings;
 use kr_health::partition::ReplicaRow;
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_wire::ids::{NodeId, PartitionId};
 
@@ -14,7 +15,7 @@ use super::{of, refusal, warnings};
 use crate::change::{Change, FeatureLevel, ReplicaMoves};
 use crate::config::key_change::KeyChange;
 use crate::reassign::plan::{Move, RequestedReplicas};
-use crate::review::state::{MIN_ISR, State};
+use crate::review::state::State;
 use crate::review::{Risk, predict};
 
 const LARGE: u64 = 5 << 20;

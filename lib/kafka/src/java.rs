@@ -13,17 +13,17 @@ const STANDARD: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, LENIEN
 const URL_SAFE: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, LENIENT);
 
 /// `Integer.parseInt`: digits with an optional sign, nothing else.
-pub(crate) fn parse_int(text: &str) -> Option<i32> {
+pub fn parse_int(text: &str) -> Option<i32> {
     text.parse().ok()
 }
 
 /// `Long.parseLong`.
-pub(crate) fn parse_long(text: &str) -> Option<i64> {
+pub fn parse_long(text: &str) -> Option<i64> {
     text.parse().ok()
 }
 
 /// `Double.parseDouble`: with blanks around, a suffix `d` or `f`, `NaN`, `Infinity` and hexadecimal numbers.
-pub(crate) fn parse_double(text: &str) -> Option<f64> {
+pub fn parse_double(text: &str) -> Option<f64> {
     let text = text.trim_matches(|c: char| c <= ' ');
     let (negative, number) = match text.strip_prefix('-') {
         Some(rest) => (true, rest),
@@ -67,7 +67,7 @@ fn hex_double(text: &str) -> Option<f64> {
 /// `URLDecoder.decode` in UTF-8: `+` is a blank, `%XX` a byte; bytes that are not UTF-8 become U+FFFD.
 ///
 /// `None` when a `%` is not followed by two hexadecimal digits.
-pub(crate) fn url_decode(text: &str) -> Option<String> {
+pub fn url_decode(text: &str) -> Option<String> {
     let mut out = Vec::with_capacity(text.len());
     let mut bytes = text.bytes();
     while let Some(byte) = bytes.next() {
@@ -85,17 +85,17 @@ pub(crate) fn url_decode(text: &str) -> Option<String> {
 }
 
 /// `Base64.getDecoder().decode`.
-pub(crate) fn base64_decode(text: &str) -> Option<Vec<u8>> {
+pub fn base64_decode(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
 /// `Base64.getUrlDecoder().decode`.
-pub(crate) fn base64url_decode(text: &str) -> Option<Vec<u8>> {
+pub fn base64url_decode(text: &str) -> Option<Vec<u8>> {
     URL_SAFE.decode(text).ok()
 }
 
 /// `String.split(",")`: empty parts at the end are dropped.
-pub(crate) fn split_commas(text: &str) -> Vec<&str> {
+pub fn split_commas(text: &str) -> Vec<&str> {
     let mut parts: Vec<&str> = text.split(',').collect();
     while parts.len() > 1 && parts.last().is_some_and(|part| part.is_empty()) {
         parts.pop();
@@ -104,7 +104,7 @@ pub(crate) fn split_commas(text: &str) -> Vec<&str> {
 }
 
 /// `String.compareTo`: by UTF-16 units.
-pub(crate) fn compare(a: &str, b: &str) -> std::cmp::Ordering {
+pub fn compare(a: &str, b: &str) -> std::cmp::Ordering {
     a.encode_utf16().cmp(b.encode_utf16())
 }
 
