@@ -168,7 +168,7 @@ pub fn releases() -> impl Iterator<Item = (&'static str, i16)> {
 /// Parses the level of a feature: a number, or for `metadata.version` also anything that [`version_level`] accepts.
 pub fn parse_level(feature: &str, text: &str) -> Option<i16> {
     let number = text.parse().ok().filter(|level| *level >= 0);
-    number.or_else(|| version_level(text).filter(|_| feature == METADATA_VERSION))
+    if feature == METADATA_VERSION { number.or_else(|| version_level(text)) } else { number }
 }
 
 /// Splits `NAME=LEVEL` into the feature and the text of its level.

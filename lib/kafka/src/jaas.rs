@@ -210,7 +210,8 @@ fn escape(chars: &mut std::str::Chars<'_>) -> Option<char> {
 pub fn write(class: &str, options: &[(impl AsRef<str>, impl AsRef<str>)]) -> String {
     let mut line = format!("{class} required");
     for (name, value) in options {
-        let (name, value) = (name.as_ref(), value.as_ref());
+        let name = name.as_ref();
+        let value = value.as_ref();
         let value =
             value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', "\\r");
         line.push_str(&format!(" {name}=\"{value}\""));

@@ -75,7 +75,8 @@ pub fn url_decode(text: &str) -> Option<String> {
             b'+' => out.push(b' '),
             b'%' => {
                 let digit = |byte: Option<u8>| char::from(byte?).to_digit(16);
-                let (high, low) = (digit(bytes.next())?, digit(bytes.next())?);
+                let high = digit(bytes.next())?;
+                let low = digit(bytes.next())?;
                 out.push(u8::try_from(high * 16 + low).expect("two digits make a byte"));
             }
             byte => out.push(byte),

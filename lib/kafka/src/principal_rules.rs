@@ -70,7 +70,9 @@ impl Rule {
         let compile = |text: &str| {
             Regex::new(text).map_err(|_| format!("the pattern {pattern:?} is invalid or not supported"))
         };
-        let (whole, pattern) = (compile(&format!("^(?:{pattern})$"))?, compile(pattern)?);
+        let whole = compile(&format!("^(?:{pattern})$"))?;
+        let pattern = compile(pattern)?;
+
         let replacement = convert_replacement(replacement, pattern.captures_len());
         let change_case: fn(&str) -> String = match flag {
             "L" => str::to_lowercase,

@@ -46,10 +46,12 @@ impl Acl {
     }
 
     fn operation_mistake(&self) -> Option<String> {
-        let (operation, kind) = (self.operation, self.resource_type);
+        let operation = self.operation;
+        let kind = self.resource_type;
         let is_possible = matches!(operation, AclOperation::All | AclOperation::Other(_))
             || matches!(kind, ResourceType::Other(_))
             || kind.operations().contains(&operation);
+
         let implied = kind.operations().iter().find(|other| self.applies_to_operation(**other));
         (!is_possible).then(|| match implied {
             Some(implied) => {

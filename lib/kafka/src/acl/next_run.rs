@@ -106,7 +106,9 @@ fn sort_names(accesses: &[Acl]) -> (NamesByPrefix<'_>, NamesByPrefix<'_>) {
         members.names.insert(&access.resource_name);
         members.is_created |= access.operation == AclOperation::Create;
     }
-    let (mut widened, mut kept) = (NamesByPrefix::new(), NamesByPrefix::new());
+
+    let mut widened = NamesByPrefix::new();
+    let mut kept = NamesByPrefix::new();
     for (family, members) in families {
         let names = if family.changes(&members) {
             &mut widened
@@ -136,15 +138,18 @@ fn similar_names(by_prefix: &NamesByPrefix<'_>) -> Vec<SimilarNames> {
 impl<'a> Family<'a> {
     /// Returns the family of a name that has a variable part.
     fn of(access: &'a Acl) -> Option<Self> {
-        let (name, resource_type) = (access.resource_name.as_str(), access.resource_type);
+        let name = access.resource_name.as_str();
+        let resource_type = access.resource_type;
         if resource_type == ResourceType::User {
             return None;
         }
+
         let (variable, part) = match generated_part(name) {
             Some(part) => (Variable::Generated, part),
             None => final_number(name)?,
         };
-        let (prefix, suffix) = (&name[..part.start], &name[part.end..]);
+        let prefix = &name[..part.start];
+        let suffix = &name[part.end..];
         Some(Self { principal: &access.principal, resource_type, prefix, variable, suffix })
     }
 

@@ -211,8 +211,10 @@ pub fn iso_duration(text: &str) -> Option<Duration> {
     let (mut date, time) = rest.split_once('T').map_or((rest, None), |(date, time)| (date, Some(time)));
     let days = iso_part(&mut date, 'D', 86_400)?;
     let mut parts = vec![days];
+
     if let Some(mut time) = time {
-        let (hours, minutes) = (iso_part(&mut time, 'H', 3600)?, iso_part(&mut time, 'M', 60)?);
+        let hours = iso_part(&mut time, 'H', 3600)?;
+        let minutes = iso_part(&mut time, 'M', 60)?;
         let seconds = match time.strip_suffix('S') {
             Some(number) => Some(iso_seconds(number)?),
             None if time.is_empty() => None,
@@ -224,6 +226,7 @@ pub fn iso_duration(text: &str) -> Option<Duration> {
         }
         parts.extend(of_time);
     }
+
     let given: Vec<Duration> = parts.into_iter().flatten().collect();
     (date.is_empty() && !given.is_empty())
         .then(|| given.into_iter().fold(Duration::ZERO, Duration::saturating_add))
@@ -234,8 +237,11 @@ pub fn iso_duration(text: &str) -> Option<Duration> {
 fn iso_part(text: &mut &str, unit: char, seconds: u64) -> Option<Option<Duration>> {
     let Some((number, after)) = text.split_once(unit) else { return Some(None) };
     *text = after;
-    let is_number = number.bytes().all(|byte| byte.is_ascii_digit());
-    let count = number.parse::<u64>().ok().filter(|_| is_number)?;
+    if !number.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+
+    let count = number.parse::<u64>().ok()?;
     Some(Some(Duration::from_secs(count.saturating_mul(seconds))))
 }
 
@@ -243,7 +249,8 @@ fn iso_seconds(number: &str) -> Option<Duration> {
     let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
     let digits = |part: &str| part.len() <= 9 && part.bytes().all(|byte| byte.is_ascii_digit());
     let nanos = format!("{decimals:0<9}").parse().ok()?;
-    Some(Duration::new(whole.parse().ok()?, nanos)).filter(|_| digits(whole) && digits(decimals))
+    let duration = Duration::new(whole.parse().ok()?, nanos);
+    (digits(whole) && digits(decimals)).then_some(duration)
 }
 
 #[cfg(test)]

@@ -57,7 +57,9 @@ fn described_list(key: &Key, value: &str) -> String {
 /// Returns true if a broker reads both texts as the same value. It reports values in its own spelling: `0.5` for
 /// `0.50`, `true` for `True`, and lists without blanks.
 pub fn is_same_value(one: &str, other: &str) -> bool {
-    let (one, other) = (one.trim(), other.trim());
+    let one = one.trim();
+    let other = other.trim();
+
     if let (Ok(one), Ok(other)) = (one.parse::<i128>(), other.parse::<i128>()) {
         return one == other;
     }
