@@ -197,16 +197,18 @@ pub fn topic_config(topic: &Arc<str>, entries: Result<Vec<ConfigEntry>, Error>) 
             return TopicConfig { topic: Arc::clone(topic), min_isr, overrides: Vec::new() };
         }
     };
+
     let min_isr = entries.iter().find(|entry| entry.name == MIN_ISR);
     let min_isr = min_isr.and_then(|entry| entry.value.as_deref()?.parse().ok());
     let overrides = entries
         .into_iter()
         .filter(|entry| entry.source == ConfigSource::Topic)
         .map(|entry| {
-            let value = entry.value.filter(|_| !entry.is_sensitive);
+            let value = if entry.is_sensitive { None } else { entry.value };
             (entry.name.into(), value.map(Arc::from))
         })
         .collect();
+
     let missing = || UnknownReason::Unsupported("the broker does not report min.insync.replicas".into());
     TopicConfig { topic: Arc::clone(topic), min_isr: min_isr.ok_or_else(missing), overrides }
 }

@@ -56,7 +56,8 @@ pub async fn transactions(
     topics: &[Arc<TopicColumns>],
     silent: &BTreeSet<NodeId>,
 ) -> Observation {
-    let (mut partitions, mut gap) = (Vec::new(), None);
+    let mut partitions = Vec::new();
+    let mut gap = None;
     for topic in topics {
         for (id, partition) in topic.partitions() {
             match partition.leader {
@@ -66,6 +67,7 @@ pub async fn transactions(
             }
         }
     }
+
     let found = search(kr_collect::blocking_transactions(client, partitions).await, gap);
     Observation::Transactions(ObservedValue::new(found, system_time(), Source::ListOffsets))
 }

@@ -54,10 +54,13 @@ impl Poller {
                     error: gap.to_string().into(),
                     is_total: false,
                 };
+
                 // Without permission, the poller simply continues without the log. That is rarely worth a message.
-                let is_worth_it = self.needs_log
-                    || !matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
-                !is_worth_it || self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
+                let is_refused = matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
+                if is_refused && !self.needs_log {
+                    return true;
+                }
+                self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
             }
         }
     }

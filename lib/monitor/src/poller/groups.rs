@@ -113,12 +113,16 @@ impl GroupWatch {
         silent: BTreeSet<NodeId>,
         is_displayed: bool,
     ) -> GroupRequest {
-        let detailed_up_to = match is_displayed {
-            true => Some(usize::MAX),
-            false => Some(DETAILED_PARTITIONS_MAX).filter(|_| self.listed.len() <= DETAILED_GROUPS_MAX),
+        let detailed_up_to = if is_displayed {
+            Some(usize::MAX)
+        } else if self.listed.len() <= DETAILED_GROUPS_MAX {
+            Some(DETAILED_PARTITIONS_MAX)
+        } else {
+            None
         };
         let mut request =
             GroupRequest { silent, hidden: self.hidden.clone(), detailed_up_to, ..GroupRequest::default() };
+
         for id in ids {
             let history = self.watched.get(id).map(|watched| watched.history.clone()).unwrap_or_default();
             let coordinator =
@@ -190,7 +194,9 @@ impl GroupRequest {
         let names: Vec<String> = histories.keys().map(ToString::to_string).collect();
         let groups = kr_collect::group_positions(client, &names, &silent).await?;
         let now = system_time();
-        let (mut reports, mut observations) = (Vec::new(), Vec::new());
+
+        let mut reports = Vec::new();
+        let mut observations = Vec::new();
         for (id, found) in groups {
             match found {
                 Ok((group, Ok(positions))) => {
@@ -203,6 +209,7 @@ impl GroupRequest {
                 Ok((_, Err(error))) | Err(error) => undescribed.push((id.into(), convert::gap(&error))),
             }
         }
+
         let mut borrowed: Vec<&mut GroupObservation> = observations.iter_mut().collect();
         // Without the timestamps, the time lag is a lower bound.
         let _ = timeout(
@@ -210,35 +217,41 @@ impl GroupRequest {
             kr_collect::read_next_records(client, &mut borrowed, RECORDS),
         )
         .await;
+
         let judge = |seen: GroupObservation| {
             let evidence = histories.entry(seen.group.id.as_str().into()).or_default().add(seen);
             GroupEvidence { hidden: hidden.as_deref().map(str::to_owned), ..evidence }
         };
         let mut cases: Vec<GroupEvidence> = observations.into_iter().map(judge).collect();
         kr_collect::add_group_facts(client, &mut cases).await;
+
         let summaries = cases.iter().map(|case| Arc::new(case.summary())).collect();
-        reports.extend(
-            cases.into_iter().filter(|case| Some(case.second.positions.len()) <= detailed_up_to).map(report),
-        );
+        let is_detailed =
+            |case: &GroupEvidence| detailed_up_to.is_some_and(|max| case.second.positions.len() <= max);
+        reports.extend(cases.into_iter().filter(is_detailed).map(report));
         Ok(GroupPoll { histories, at: now, reports, summaries, undescribed })
     }
 }
 
 /// Judges the evidence, and converts its newest observation.
 pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
-    let (findings, seen) = (case.findings(), &case.second);
+    let findings = case.findings();
+    let seen = &case.second;
+
     let indexes: BTreeMap<&str, usize> =
         seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect();
     let owner = |owner: &PartitionOwner| {
         let member = *indexes.get(owner.member.as_str())?;
         Some(ReportedOwner { member, since: owner.since, is_former: owner.is_former })
     };
+
     let partition = |(topic_partition, times): (&TopicPartition, &PartitionTimes)| PartitionReport {
         topic_partition: topic_partition.clone(),
         owners: times.owners.iter().filter_map(owner).collect(),
         lag: seen.positions.get(topic_partition).and_then(|position| position.unread()),
         unread_since: times.unread,
     };
+
     let finding = |found: GroupFinding| ReportedFinding {
         is_problem: found.is_problem,
         what: found.what,
@@ -246,6 +259,7 @@ pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
         advice: found.advice,
         members: found.members,
     };
+
     let report = GroupReport {
         group_type: seen.group.group_type.name().to_lowercase().into(),
         verdict: case.verdict(&findings),
@@ -258,6 +272,7 @@ pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
             _ => None,
         }),
     };
+
     let offsets = case.second.positions.into_iter().filter_map(convert::group_offset).collect();
     (convert::group_detail(case.second.group, Ok(offsets)), Some(report))
 }

@@ -55,6 +55,7 @@ impl Hedge {
                 request.await.inspect(|_| self.record(began.elapsed()))
             }
         };
+
         let first = measured(0);
         tokio::pin!(first);
         match timeout(self.delay(), &mut first).await {
@@ -66,6 +67,7 @@ impl Hedge {
             Ok(Err(_)) => return measured(1).await,
             Err(_) => {}
         }
+
         let second = measured(1);
         tokio::pin!(second);
         tokio::select! {

@@ -191,6 +191,7 @@ async fn connect(
             Ok(client) => return Some((client, focus)),
             Err(error) => error,
         };
+
         let failed = Failure {
             at: system_time(),
             purpose: Purpose::Connect,
@@ -200,6 +201,7 @@ async fn connect(
         };
         sender.send(adviser.update(&error)).await.ok()?;
         sender.send(ClusterUpdate::Failed(failed)).await.ok()?;
+
         let pause = sleep(CONNECT_PAUSES[attempt.min(CONNECT_PAUSES.len() - 1)]);
         tokio::pin!(pause);
         loop {
@@ -365,7 +367,8 @@ impl Poller {
             }
             PollInstruction::Start(poll_task) => {
                 self.serial += 1;
-                let (serial, answers) = (self.serial, self.answers.clone());
+                let serial = self.serial;
+                let answers = self.answers.clone();
                 let question = self.question(poll_task);
                 let task = tokio::spawn(async move {
                     let learned = question.await;
@@ -386,6 +389,7 @@ impl Poller {
             PollTask::Ends => (self.ends_wanted(), self.starts_are_due()),
             _ => (Vec::new(), false),
         };
+
         let job = self.asked.get(&poll_task).cloned();
         let (led, latest) = match &job {
             Some(DataRequest::Epochs(partition)) => {
@@ -393,6 +397,7 @@ impl Poller {
             }
             _ => (BTreeMap::new(), None),
         };
+
         let brokers = self.cluster.as_ref().map(|cluster| cluster.brokers.clone());
         let searched = match poll_task {
             PollTask::Transactions => {
@@ -400,11 +405,13 @@ impl Poller {
             }
             _ => Vec::new(),
         };
+
         let now = self.now();
         let measured = match poll_task {
             PollTask::Throughput => self.throughput.next(&self.infer.known_state().topics, &self.focus, now),
             _ => ThroughputRequest::default(),
         };
+
         PollInput {
             client: self.client.clone(),
             healthy: self.healthy.iter().copied().collect(),
@@ -515,6 +522,7 @@ impl Poller {
         let brokers = self.cluster.iter().flat_map(|cluster| &cluster.brokers);
         let ids: Vec<NodeId> = brokers.filter(|broker| !broker.is_fenced).map(|broker| broker.id).collect();
         let mut wanted: Vec<PollTask> = ids.iter().copied().map(PollTask::Pulse).collect();
+
         let focus = &self.focus;
         let mut want = |poll_task, is_wanted: bool| wanted.extend(is_wanted.then_some(poll_task));
         want(PollTask::FocusTopics, !focus.topics.is_empty() && !self.is_exact);
@@ -522,10 +530,12 @@ impl Poller {
         want(PollTask::Ends, !focus.partitions.is_empty());
         want(PollTask::Elr, !focus.partitions.is_empty());
         want(PollTask::Moves, focus.moves && !self.is_exact);
+
         let watches_groups = focus.alarms && self.infer.known_state().has_all_topics;
         want(PollTask::GroupList, focus.group_list || watches_groups);
         want(PollTask::OtherGroups, watches_groups && self.groups.has_groups());
         want(PollTask::GroupDetails, !focus.groups.is_empty());
+
         want(PollTask::Transactions, focus.alarms && self.infer.known_state().has_all_topics);
         want(PollTask::Nodes, focus.alarms && self.cluster.is_some());
         want(PollTask::Hidden, true);
@@ -537,6 +547,7 @@ impl Poller {
         if focus.sizes {
             wanted.extend(ids.iter().copied().map(PollTask::Disks));
         }
+
         // Brokers that left are no longer polled, and are not used for other requests.
         self.healthy.retain(|id| ids.contains(id));
         for step in self.polls.want(&wanted) {

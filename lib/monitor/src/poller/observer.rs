@@ -92,9 +92,13 @@ fn non_topic_state(state: &LogState) -> NonTopicState {
 pub async fn run(client: Client, sender: mpsc::Sender<LogMessage>) {
     let mut observer =
         Observer { client, sender, leader: None, follower: None, failures: 0, read_at: Instant::now() };
+
     loop {
         match observer.step().await {
-            Ok(LogReading::On) => (observer.failures, observer.read_at) = (0, Instant::now()),
+            Ok(LogReading::On) => {
+                observer.failures = 0;
+                observer.read_at = Instant::now();
+            }
             Ok(LogReading::Over) => return,
             Ok(LogReading::Beyond) => {
                 let gap = UnknownReason::Unsupported(
@@ -111,10 +115,10 @@ pub async fn run(client: Client, sender: mpsc::Sender<LogMessage>) {
                 let is_refused = matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
                 let pause = PAUSES[observer.failures.min(PAUSES.len() - 1)];
                 observer.failures += 1;
+
                 // A new leader is usually found quickly. If not, the poller takes over.
-                if (is_refused || observer.read_at.elapsed() > UNREAD)
-                    && observer.sender.send(LogMessage::Lost(gap)).await.is_err()
-                {
+                let is_lost = is_refused || observer.read_at.elapsed() > UNREAD;
+                if is_lost && observer.sender.send(LogMessage::Lost(gap)).await.is_err() {
                     return;
                 }
                 sleep(if is_refused { REFUSED_PAUSE } else { pause }).await;
@@ -142,7 +146,8 @@ impl LogFollower {
     /// Applies batches and returns their events. Until the end of the log is reached, it also returns the state after
     /// each batch.
     fn read(&mut self, batches: &[LogBatch]) -> Result<(Vec<Event>, Vec<PastState>), Error> {
-        let (mut events, mut past) = (Vec::new(), Vec::new());
+        let mut events = Vec::new();
+        let mut past = Vec::new();
         for batch in batches {
             let more = self.state.take(batch).map_err(|error| Error::Records {
                 what: format!("read the metadata log at offset {}", batch.end),
@@ -259,6 +264,7 @@ impl Observer {
                 return Err(error);
             }
         };
+
         let batches = match follower.follow.take(answer) {
             FollowResult::Committed(batches) => batches,
             FollowResult::Moved(answer) => {
@@ -280,12 +286,14 @@ impl Observer {
                 });
             }
         };
+
         let (mut events, past) = follower.read(&batches)?;
         if follower.state.unreadable() > 0 {
             return Ok(LogReading::Beyond);
         }
         let news = messages_of(&mut follower, &mut events);
         self.follower = Some(follower);
+
         let events = (!events.is_empty()).then_some(LogMessage::Events(events));
         let past = (!past.is_empty()).then_some(LogMessage::Past(past));
         for message in events.into_iter().chain(past).chain(news) {

@@ -115,7 +115,8 @@ impl PollInput {
         let Self { client, focus, known, silent, measured, .. } = self;
         PollResult::Unrecorded(match (poll_task, focus.configured) {
             (PollTask::Throughput, _) => {
-                let (at, logs) = (system_time(), throughput::logs(&client, &measured, &silent).await);
+                let at = system_time();
+                let logs = throughput::logs(&client, &measured, &silent).await;
                 return PollResult::Throughput(at, measured, logs);
             }
             (PollTask::EffectiveConfigs, Some(topic)) => {
@@ -171,10 +172,11 @@ async fn run_job(
             let address = address.or_else(|| {
                 known.iter().find(|broker| broker.id == id).and_then(|broker| broker.address.parse().ok())
             });
+
             let reach = match address {
                 Some(address) => {
-                    let is_here = matches!(address.host.as_str(), "127.0.0.1" | "::1" | "localhost");
-                    let wait = if is_here { REACH_WAIT_HERE } else { REACH_WAIT };
+                    let is_local = matches!(address.host.as_str(), "127.0.0.1" | "::1" | "localhost");
+                    let wait = if is_local { REACH_WAIT_HERE } else { REACH_WAIT };
                     requests::test_connection(client, &address, client.patience(wait)).await
                 }
                 None => {

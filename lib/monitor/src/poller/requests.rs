@@ -130,7 +130,9 @@ pub async fn topics(
     let named: Option<Vec<&str>> = names.map(|names| names.iter().map(|name| &**name).collect());
     let wanted = named.as_ref().map_or(Topics::All, |names| Topics::Named(names));
     let bytes = hedge.ask(healthy, |route| client.metadata_bytes(route, wanted)).await?;
-    let (size, version) = (bytes.len() as u64, bytes.version());
+    let size = bytes.len() as u64;
+    let version = bytes.version();
+
     let asked: Option<Vec<Arc<str>>> = names.map(<[_]>::to_vec);
     // Decoding 100,000 partitions takes as long as a frame, so it must not block other tasks of this thread.
     let decoded = tokio::task::spawn_blocking(move || {
@@ -147,6 +149,7 @@ pub async fn topics(
             return Err(Error::Records { what: "read the cluster's metadata".to_owned(), reason });
         }
     };
+
     client.learn_brokers(&response);
     Ok((topics, size))
 }
@@ -186,6 +189,7 @@ pub async fn ends(
             }
         }
     }
+
     let mut asked: JoinSet<((OffsetKind, NodeId), FoundOffsets)> = JoinSet::new();
     for ((kind, id), partitions) in questions.into_iter().filter(|((_, id), _)| !silent.contains(id)) {
         let client = client.clone();
@@ -198,10 +202,12 @@ pub async fn ends(
             ((kind, id), found.map(convert::offsets).unwrap_or_default())
         });
     }
+
     let mut answers: BTreeMap<(OffsetKind, NodeId), FoundOffsets> = BTreeMap::new();
     while let Some(answer) = asked.join_next().await {
         answers.extend(answer.ok());
     }
+
     let observe = |kind, id: NodeId, topic_partition: &TopicPartition| {
         let found = answers.get(&(kind, id)).and_then(|found| found.get(topic_partition)).cloned();
         found.unwrap_or_else(|| Err(convert::no_answer(id)))
@@ -325,6 +331,7 @@ async fn epoch_starts(
         None => Offset::ZERO,
     };
     let history = client.epoch_history(partition, latest, log_start, EPOCH_STEPS).await?;
+
     let mut epochs = Vec::new();
     for step in history.steps {
         let known = led.get(&step.epoch);
@@ -336,6 +343,7 @@ async fn epoch_starts(
             let found = times.into_values().next().and_then(Result::ok).flatten();
             at = found.and_then(|time| time.timestamp_ms).map(Time);
         }
+
         epochs.push(EpochStart {
             epoch: step.epoch,
             start: step.start.ok_or_else(|| UnknownReason::Failed("the search ended earlier".into())),
@@ -344,6 +352,7 @@ async fn epoch_starts(
             known_from: if known.is_some() { Source::MetadataLog } else { Source::EpochProbe },
         });
     }
+
     // Epochs without records are missing in the log, but may have been observed.
     for (epoch, leader) in led {
         if !epochs.iter().any(|known| known.epoch == *epoch) {
@@ -356,6 +365,7 @@ async fn epoch_starts(
             });
         }
     }
+
     epochs.sort_by_key(|known| std::cmp::Reverse(known.epoch));
     Ok(epochs)
 }

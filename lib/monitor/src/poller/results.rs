@@ -31,7 +31,9 @@ impl Poller {
         match learned {
             PollResult::Observations(seen) => self.report_observations(seen).await,
             PollResult::Quorum(status) => {
-                (self.nodes.quorum, self.nodes.is_quorum_silent) = ((*status).clone().ok(), false);
+                self.nodes.quorum = (*status).clone().ok();
+                self.nodes.is_quorum_silent = false;
+
                 let quorum = status.map(|status| convert::quorum(&status));
                 if let Ok(known) = &quorum
                     && let Some(high_watermark) = known.high_watermark
@@ -39,25 +41,19 @@ impl Poller {
                 {
                     self.polls.log_moved();
                 }
-                self.report_observation(Observation::Quorum(ObservedValue::new(
-                    quorum,
-                    system_time(),
-                    Source::Quorum,
-                )))
-                .await
+
+                let seen = Observation::Quorum(ObservedValue::new(quorum, system_time(), Source::Quorum));
+                self.report_observation(seen).await
             }
             PollResult::Topics(topics, _) => {
                 // The log is newer than the response of any broker.
                 if self.is_exact {
                     return true;
                 }
+
                 self.check_controller();
-                self.report_observation(Observation::Topics(ObservedValue::new(
-                    topics,
-                    system_time(),
-                    Source::Metadata,
-                )))
-                .await
+                let seen = Observation::Topics(ObservedValue::new(topics, system_time(), Source::Metadata));
+                self.report_observation(seen).await
             }
             PollResult::Groups(poll) => {
                 let seen = self.groups.learn(poll);
@@ -101,7 +97,9 @@ impl Poller {
     pub(super) async fn report_observation(&mut self, mut seen: Observation) -> bool {
         match &mut seen {
             Observation::Cluster(seen) => {
-                if let Some(rest) = self.from_log.as_ref().filter(|_| self.is_exact) {
+                if self.is_exact
+                    && let Some(rest) = &self.from_log
+                {
                     combine(&mut seen.value, rest);
                 }
                 self.configs.needs_all = !seen.value.profile().follows(Rule::CapsMinIsr);
@@ -130,29 +128,34 @@ impl Poller {
             }
             _ => {}
         }
+
         let mut events = self.infer.observe(&seen);
         self.groups.observe(&mut seen, &self.silent);
         self.remove_reported(&mut events);
         let due = self.now() + LOG_LATE;
         self.unsaid.extend(self.infer.take_held().into_iter().map(|event| (due, event)));
-        let is_shape =
+
+        let affects_schedule =
             matches!(seen, Observation::Cluster(_) | Observation::Topics(_) | Observation::Groups(_));
         if let Observation::Topics(seen) = &mut seen {
             self.configs.observe(self.infer.changed_topics());
             // Replace the parts of an outdated response by the known state.
             self.infer.known_state().correct(&mut seen.value);
         }
+
         if !events.is_empty() {
             self.update_from_events(&events);
             if !self.is_exact {
                 self.handover.polled(&events);
             }
         }
+
         self.want_minimums();
-        if is_shape {
+        if affects_schedule {
             self.polls.set_partitions(self.infer.known_state().partitions());
             self.schedule_polls();
         }
+
         if self.sender.send(ClusterUpdate::Observed(seen)).await.is_err() {
             return false;
         }

@@ -383,22 +383,25 @@ impl PollSchedule {
             .collect();
         // Within a priority, the poll that has waited longest comes first.
         ready.sort_unstable();
-        let (mut requests, mut bytes) = self.reserved();
+
+        let (mut reserved_requests, mut reserved_bytes) = self.reserved();
         let mut steps = Vec::new();
         self.is_stretched = now < self.throttled_until && !ready.is_empty();
         if self.is_stretched {
             return steps;
         }
+
         for (rank, _, poll_task) in ready {
             let Some(entry) = self.entries.get_mut(&poll_task) else { continue };
-            if !may_start(rank, self.requests - requests, self.bytes - bytes, self.budget) {
+            if !may_start(rank, self.requests - reserved_requests, self.bytes - reserved_bytes, self.budget) {
                 self.is_stretched = true;
                 continue;
             }
+
             entry.is_running = true;
             entry.started = Some(now);
-            requests += f64::from(entry.requests.max(1));
-            bytes += as_f64(entry.bytes);
+            reserved_requests += f64::from(entry.requests.max(1));
+            reserved_bytes += as_f64(entry.bytes);
             if poll_task == PollTask::Full {
                 self.pace.has_moved = false;
             }
@@ -419,7 +422,9 @@ impl PollSchedule {
     fn refill(&mut self, now: Mono) {
         let span = (now - self.refilled).as_secs_f64();
         self.refilled = self.refilled.max(now);
-        let (requests, bytes) = (f64::from(self.budget.requests), as_f64(self.budget.bytes));
+
+        let requests = f64::from(self.budget.requests);
+        let bytes = as_f64(self.budget.bytes);
         self.requests = (self.requests + span * requests).min(requests * SAVED);
         self.bytes = (self.bytes + span * bytes).min(bytes * SAVED);
     }

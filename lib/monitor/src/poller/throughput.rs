@@ -27,6 +27,7 @@ pub(super) async fn logs(
     if request.sizes_denied.is_none() {
         learn_partitions(client, topics().collect()).await;
     }
+
     let mut led: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
     for topic in topics() {
         for (id, partition) in topic.partitions() {
@@ -35,6 +36,7 @@ pub(super) async fn logs(
             }
         }
     }
+
     let mut asked = JoinSet::new();
     for (leader, partitions) in led {
         let logs = logs_at(client.clone(), leader, partitions, request.sizes_denied.clone());
@@ -44,6 +46,7 @@ pub(super) async fn logs(
     while let Some(answer) = asked.join_next().await {
         found.extend(answer.ok().and_then(Result::ok).unwrap_or_default());
     }
+
     let of_topic = |topic: &TopicColumns| -> Known<TopicLogs> {
         let logs = topic.partitions().map(|(id, partition)| {
             let log = found.remove(&TopicPartition::new(Arc::clone(&topic.name), id));
@@ -85,7 +88,9 @@ async fn logs_at(
             }
         },
     );
-    let (starts, ends) = (convert::offsets(starts), convert::offsets(ends));
+    let starts = convert::offsets(starts);
+    let ends = convert::offsets(ends);
+
     let no_size = UnknownReason::Failed(format!("broker {leader} reports no size").into());
     let log = |partition: &TopicPartition| -> Known<LeaderLog> {
         let [start, end] = [&starts, &ends].map(|found| found.get(partition).cloned());

@@ -77,10 +77,12 @@ impl ThroughputScan {
         self.baselines.retain(|_, baseline| now < baseline.at + baseline.valid_for);
         self.polled.retain(|name, _| topics.get(name).is_some());
         self.sizes_denied.take_if(|(until, _)| *until <= now);
+
         let displayed: Vec<_> = shown.measured.iter().filter_map(|name| topics.get(name)).collect();
         let is_other =
             |topic: &&Arc<TopicColumns>| shown.measures_all && !shown.measured.contains(&topic.name);
         let others: Vec<_> = topics.iter().filter(is_other).collect();
+
         let mut request = ThroughputRequest { at: now, ..ThroughputRequest::default() };
         request.sizes_denied = self.sizes_denied.as_ref().map(|(_, reason)| reason.clone());
         let span = if shown.measures_sum { SUM_SPAN_MIN } else { SPAN_MIN };
@@ -89,6 +91,7 @@ impl ThroughputScan {
             let valid_for = VALID_FOR + VALID_PER_POLL * u32::try_from(polls).unwrap_or(u32::MAX);
             candidates.retain(|topic| self.polled.get(&topic.name).is_none_or(|at| *at + span <= now));
             candidates.sort_by_cached_key(|topic| self.polled.get(&topic.name).copied());
+
             let mut partitions = 0;
             for topic in candidates {
                 if partitions >= PARTITIONS_PER_POLL {
@@ -114,6 +117,7 @@ impl ThroughputScan {
         {
             self.sizes_denied = Some((at + DENIED_FOR, reason.clone()));
         }
+
         let measure = |((topic, valid_for), logs): ((Arc<TopicColumns>, Duration), Known<TopicLogs>)| {
             let name = Arc::clone(&topic.name);
             self.polled.insert(Arc::clone(&name), at);
@@ -129,11 +133,13 @@ impl ThroughputScan {
                     };
                 }
             };
+
             let before = self.baselines.get(&name).filter(|before| before.id == topic.id && before.at < at);
             let writes = before.map(|before| writes(&before.logs, &logs, at - before.at));
             let records = records(&logs);
             let size =
                 logs.iter().try_fold(0_u64, |sum, log| sum.checked_add(*log.as_ref()?.bytes.as_ref().ok()?));
+
             self.baselines.insert(Arc::clone(&name), Baseline { at, valid_for, id: topic.id, logs });
             TopicMeasurement {
                 topic: name,
@@ -170,8 +176,10 @@ fn writes(before: &TopicLogs, now: &TopicLogs, span: Duration) -> Writes {
 fn bytes_written(before: &LeaderLog, now: &LeaderLog, records: u64) -> Known<u64> {
     let size = now.bytes.clone()?;
     let is_same_log = (before.leader, before.start) == (now.leader, now.start);
-    let growth =
-        before.bytes.as_ref().ok().filter(|_| is_same_log).and_then(|before| size.checked_sub(*before));
+    let growth = match before.bytes {
+        Ok(size_before) if is_same_log => size.checked_sub(size_before),
+        _ => None,
+    };
     let estimate = || (size as f64 / now.end.saturating_sub(now.start).max(1) as f64 * records as f64) as u64;
     Ok(growth.unwrap_or_else(estimate))
 }

@@ -44,14 +44,18 @@ pub(super) struct Waiting<'a> {
 
 /// Returns the groups of the next turn; none if no group is due.
 pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
+    const UNDECIDED_WAIT_MS: i64 = 6_500;
+    const UNSETTLED_WAIT_MS: i64 = 1_500;
+
     let known = groups.iter().filter_map(|group| group.partitions);
     let average = known.clone().sum::<usize>().checked_div(known.count()).unwrap_or(ASSUMED_PARTITIONS);
     let cost = |group: &Waiting<'_>| GROUP_COST + group.partitions.unwrap_or(average);
     let round_ms = ROUND_MIN_MS.max((groups.iter().map(cost).sum::<usize>() / PARTITIONS_PER_MS) as i64);
+
     let is_urgent = |group: &Waiting<'_>| match group.urgency {
         Urgency::Usual => false,
-        Urgency::Undecided(_) => group.waited_ms >= 6_500,
-        Urgency::Unsettled => group.waited_ms >= 1_500,
+        Urgency::Undecided(_) => group.waited_ms >= UNDECIDED_WAIT_MS,
+        Urgency::Unsettled => group.waited_ms >= UNSETTLED_WAIT_MS,
     };
     // Groups that are nearly due join those that are, because they share the requests.
     let due_ms = if groups.iter().any(|group| group.waited_ms >= round_ms) {
@@ -60,15 +64,18 @@ pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
         i64::MAX
     };
     groups.retain(|group| is_urgent(group) || group.waited_ms >= due_ms);
+
     let mut spent = 0;
     let mut has_room = |group: &Waiting<'_>, limit: usize| {
         let has_room = spent < limit;
         spent += if has_room { cost(group) } else { 0 };
         has_room
     };
+
     groups.sort_by_key(|group| Reverse((group.urgency, group.waited_ms)));
     let mut turn: Vec<_> =
         groups.extract_if(.., |group| is_urgent(group) && has_room(group, CLOSE_PARTITIONS)).collect();
+
     groups.sort_by_key(|group| Reverse(group.waited_ms));
     turn.extend(
         groups.into_iter().filter(|group| group.waited_ms >= due_ms && has_room(group, TURN_PARTITIONS)),

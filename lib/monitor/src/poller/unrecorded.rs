@@ -45,7 +45,7 @@ pub async fn readers(client: &Client, brokers: &[Broker], silent: &BTreeSet<Node
 pub async fn configs(client: &Client, topic: Arc<str>) -> EffectiveConfigs {
     let config = |entry: ConfigEntry| EffectiveConfig {
         name: entry.name.into(),
-        value: entry.value.filter(|_| !entry.is_sensitive).map(Arc::from),
+        value: if entry.is_sensitive { None } else { entry.value.map(Arc::from) },
         source: entry.source,
     };
     let configs = match client.describe_configs(&ConfigTarget::Topic(topic.to_string())).await {
@@ -63,13 +63,16 @@ pub async fn transactions(client: &Client, selected: Option<&str>) -> Known<Tran
     let brokers = client.view().brokers().count();
     let listed = client.list_transactions(&TransactionFilter::default()).await;
     let listed = listed.map_err(|error| convert::gap(&error))?;
-    if let Some((_, error)) = listed.failures.first().filter(|_| listed.failures.len() >= brokers) {
+    let have_all_failed = listed.failures.len() >= brokers;
+    if have_all_failed && let Some((_, error)) = listed.failures.first() {
         return Err(convert::gap(error));
     }
+
     let mut wanted: Vec<_> = listed.transactions.iter().collect();
     wanted.sort_by_key(|listing| (Some(&*listing.id) != selected, !is_open_transaction(&listing.state)));
     wanted.truncate(DESCRIBED_MAX);
     let (described, undescribed) = client.describe_listed_transactions(&wanted).await;
+
     let hidden = client.hidden(Listing::TransactionalIds).await;
     let gap = match (listed.failures.first(), hidden, undescribed.first()) {
         (Some((_, error)), ..) => {
