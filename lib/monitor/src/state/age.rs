@@ -44,12 +44,14 @@ impl ClusterState {
 
     /// Returns the age of a partition's eligible leader replicas, if they are outdated.
     pub fn elr_age(&self, partition: &TopicPartition) -> Option<Duration> {
-        self.outdated(self.elr.get(partition).filter(|_| !self.follows_log())?.as_of, DETAILS_CURRENT)
+        let seen = self.elr.get(partition)?;
+        if self.follows_log() { None } else { self.outdated(seen.as_of, DETAILS_CURRENT) }
     }
 
     /// Returns the age of a topic's configs, if they are outdated.
     pub fn config_age(&self, topic: &str) -> Option<Duration> {
-        self.outdated(self.configs.get(topic).filter(|_| !self.follows_log())?.as_of, DETAILS_CURRENT)
+        let seen = self.configs.get(topic)?;
+        if self.follows_log() { None } else { self.outdated(seen.as_of, DETAILS_CURRENT) }
     }
 
     /// Returns the age of a broker's last response about itself, if it is outdated. Fenced brokers are not asked.
@@ -71,7 +73,11 @@ impl ClusterState {
     pub fn topic_size_age(&self, topic: &str) -> Option<Duration> {
         let columns = &self.topic(topic)?.columns;
         let hosts = |id: NodeId| columns.partitions().any(|(_, partition)| partition.replicas.contains(&id));
-        self.disks.keys().filter_map(|id| self.disks_age(*id).filter(|_| hosts(*id))).max()
+        let age_if_hosting = |id: &NodeId| {
+            let age = self.disks_age(*id)?;
+            hosts(*id).then_some(age)
+        };
+        self.disks.keys().filter_map(age_if_hosting).max()
     }
 
     /// Returns the age of the list of groups, if it is outdated.

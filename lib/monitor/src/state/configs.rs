@@ -20,12 +20,15 @@ impl ClusterState {
     ) {
         let Some(topic) = resource.strip_prefix("topic ") else {
             if &**key == MIN_ISR && resource.starts_with("broker") {
-                self.change_default_min_isr(value.filter(|_| resource == "brokers"));
+                let is_cluster_wide = resource == "brokers";
+                self.change_default_min_isr(if is_cluster_wide { value } else { None });
             }
             return;
         };
+
         let Some(seen) = self.configs.get_mut(topic) else { return };
-        (seen.as_of, seen.source) = (seen.as_of.max(at), Source::MetadataLog);
+        seen.as_of = seen.as_of.max(at);
+        seen.source = Source::MetadataLog;
         seen.value.set(key, value.cloned());
         let topic = seen.value.topic.clone();
         self.recount_topic(&topic);

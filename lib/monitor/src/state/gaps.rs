@@ -125,18 +125,21 @@ impl ClusterState {
             let problems = self.watched.groups.values().filter(|summary| summary.problem.is_some());
             let mut overview =
                 GroupOverview { problems: problems.cloned().collect(), ..GroupOverview::default() };
+
             for group in self.groups.iter().flat_map(|seen| &seen.value.0) {
-                let (summary, track) = (self.group_summary(&group.id), self.group_track(&group.id));
+                let summary = self.group_summary(&group.id);
+                let track = self.group_track(&group.id);
                 let is_measured =
                     summary.is_some() || track.is_some_and(|track| track.latest.value.offsets.is_ok());
                 overview.unmeasured += usize::from(!is_measured);
-                let works = summary.is_some_and(|it| {
-                    it.stuck.is_none() && matches!(it.verdict, Working | CaughtUp | Empty | Measuring)
+
+                let is_working = summary.is_some_and(|summary| {
+                    summary.stuck.is_none()
+                        && matches!(summary.verdict, Working | CaughtUp | Empty | Measuring)
                 });
+                let is_settled = matches!(group.state.as_deref(), Some("Stable" | "Empty"));
                 // Details can show a trend or a newer state.
-                overview.calm.push(
-                    works && track.is_none() && matches!(group.state.as_deref(), Some("Stable" | "Empty")),
-                );
+                overview.calm.push(is_working && track.is_none() && is_settled);
             }
             overview
         })

@@ -88,7 +88,9 @@ impl GroupTrack {
 impl ClusterState {
     /// Returns the details of a group, unless they are outdated.
     pub fn group_track(&self, id: &str) -> Option<&GroupTrack> {
-        self.group_details.get(id).filter(|_| self.group_age(id).is_none())
+        let track = self.group_details.get(id)?;
+        let is_current = self.group_age(id).is_none();
+        is_current.then_some(track)
     }
 
     /// Returns the entry of a group in the list.

@@ -77,10 +77,17 @@ const TREND_SAMPLES: usize = 6;
 /// The lag of a group that keeps up is steady, although it varies between two commits. Otherwise the lag rises if the
 /// group clearly falls behind, or if many newer samples are above all older ones. It falls if they are all below.
 pub fn trend(track: &GroupTrack) -> Option<Trend> {
+    const SAMPLES_MIN: usize = 3;
+
     let samples = samples(track);
     // There are no samples while the lag of a partition is unknown.
-    samples.last().filter(|last| track.latest.as_of.since(Time(last.at_ms)) < SAMPLE_INTERVAL)?;
-    let pace = Pace::of(&samples).filter(|_| samples.len() >= 3)?;
+    let last = samples.last()?;
+    let is_current = track.latest.as_of.since(Time(last.at_ms)) < SAMPLE_INTERVAL;
+    if !is_current || samples.len() < SAMPLES_MIN {
+        return None;
+    }
+
+    let pace = Pace::of(&samples)?;
     let (older, newer) = samples.split_at(samples.len() / 2);
     let range = |samples: &[LagSample]| {
         let lags = samples.iter().map(|sample| sample.lag);
@@ -88,6 +95,7 @@ pub fn trend(track: &GroupTrack) -> Option<Trend> {
     };
     let ((low, high), (new_low, new_high)) = range(older).zip(range(newer))?;
     let was_behind = Pace::of(&samples[..=older.len()]) != Some(Pace::KeepsUp);
+
     Some(match pace {
         _ if awaits_streams_commit(track) => Trend::Steady,
         _ if new_high < low && was_behind => Trend::Falling,

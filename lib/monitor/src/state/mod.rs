@@ -199,6 +199,7 @@ impl ClusterState {
     pub fn observe(&mut self, observation: Observation) {
         self.outdate_causes();
         self.failures.retain(|purpose, _| !purpose.is_fulfilled_by(&observation));
+
         match observation {
             Observation::Cluster(seen) => self.observe_cluster(seen),
             Observation::Quorum(seen) => self.observe_quorum(seen),
@@ -301,6 +302,7 @@ impl ClusterState {
     fn observe_topics(&mut self, seen: ObservedValue<Topics>) {
         let ObservedValue { value: Topics { is_complete, mut topics, gone }, as_of, source } = seen;
         let entry = |columns: Arc<TopicColumns>| TopicEntry { columns, as_of, source };
+
         if is_complete {
             let is_same = |(known, topic): (&TopicEntry, _)| Arc::ptr_eq(&known.columns, topic);
             let are_same = topics.len() == self.topics.len() && self.topics.iter().zip(&topics).all(is_same);
@@ -312,6 +314,7 @@ impl ClusterState {
             self.topics_as_of = Some(as_of);
             return;
         }
+
         for columns in topics {
             match self.topics.binary_search_by(|known| known.columns.name.cmp(&columns.name)) {
                 Ok(index) if self.topics[index].as_of <= as_of => {
@@ -325,6 +328,7 @@ impl ClusterState {
                 }
             }
         }
+
         for name in gone {
             if let Ok(index) = self.topics.binary_search_by(|known| known.columns.name.cmp(&name)) {
                 self.is_counted = false;
@@ -364,6 +368,7 @@ impl ClusterState {
             if let Change::Controller { to, to_epoch, .. } = &event.change {
                 self.set_leader_term(*to, *to_epoch, event.when);
             }
+
             // An unfenced broker responds to the controller, so an earlier failure to respond is outdated.
             if let Change::Unfence(BrokerChange { broker, .. }) = &event.change
                 && self.is_silent(*broker)
@@ -371,6 +376,7 @@ impl ClusterState {
             {
                 self.pulses.remove(broker);
             }
+
             match &event.change {
                 Change::TopicDeleted { topic } => self.forget_topic(topic),
                 Change::Config { resource, key, value } => {
@@ -378,11 +384,13 @@ impl ClusterState {
                 }
                 _ => {}
             }
+
             event_groups::add(&mut self.event_groups, &event, self.events_seen);
             self.event_index.add(&event.change, self.events_seen);
             self.events.push_back(Arc::new(event));
             self.events_seen += 1;
         }
+
         while self.events.len() > EVENTS_MAX {
             if let Some(oldest) = self.events.pop_front() {
                 self.event_index.forget(&oldest.change);
@@ -405,7 +413,8 @@ impl ClusterState {
 
     /// Rebuilds the event groups and the event index.
     pub fn rebuild_event_groups(&mut self) {
-        let (mut event_groups, mut event_index) = (VecDeque::new(), EventIndex::default());
+        let mut event_groups = VecDeque::new();
+        let mut event_index = EventIndex::default();
         for (number, event) in (self.first_event()..).zip(&self.events) {
             event_groups::add(&mut event_groups, event, number);
             event_index.add(&event.change, number);
@@ -475,7 +484,8 @@ impl ClusterState {
     pub fn lost_since(&self) -> Option<Time> {
         let seen =
             self.cluster.as_ref().map(|seen| seen.as_of).max(self.quorum.as_ref().map(|seen| seen.as_of));
-        seen.filter(|_| self.failures.values().any(|failure| failure.is_total))
+        let is_lost = self.failures.values().any(|failure| failure.is_total);
+        if is_lost { seen } else { None }
     }
 
     /// Returns true if the quorum does not respond.
@@ -486,7 +496,8 @@ impl ClusterState {
 
     /// Returns the time of the last response of a lost quorum, or `None` if the quorum responds or never did.
     pub fn quorum_lost_since(&self) -> Option<Time> {
-        self.quorum.as_ref().filter(|_| self.is_quorum_lost()).map(|seen| seen.as_of)
+        let seen = self.quorum.as_ref()?;
+        self.is_quorum_lost().then_some(seen.as_of)
     }
 
     /// Returns true if the broker did not respond to the last request.

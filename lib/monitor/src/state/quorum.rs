@@ -57,8 +57,12 @@ pub fn is_current(cluster_state: &ClusterState, quorum: &Quorum, replica: &Quoru
 /// Returns the number of committed metadata records that a broker has not applied yet.
 pub fn metadata_lag(cluster_state: &ClusterState, id: NodeId) -> Option<i64> {
     let mark = cluster_state.known_quorum()?.high_watermark?;
+    let pulse = cluster_state.pulses.get(&id)?;
     // An old offset would look like a growing lag.
-    let pulse = cluster_state.pulses.get(&id).filter(|_| cluster_state.pulse_age(id).is_none())?;
+    if cluster_state.pulse_age(id).is_some() {
+        return None;
+    }
+
     let applied = pulse.value.applied.as_ref().ok()?;
     // The broker reports the last applied offset, the high watermark is the first uncommitted one. A broker can be
     // ahead, because the two values were requested at different times.

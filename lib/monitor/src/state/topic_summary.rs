@@ -126,13 +126,14 @@ pub fn update_summaries(
     loads: &mut BTreeMap<NodeId, BrokerLoad>,
 ) -> (Vec<TopicSummary>, PartitionColumns) {
     let mut known = known.iter().enumerate().peekable();
-    let (mut summaries, mut partition_columns) =
-        (Vec::with_capacity(topics.len()), PartitionColumns::default());
+    let mut summaries = Vec::with_capacity(topics.len());
+    let mut partition_columns = PartitionColumns::default();
     for TopicEntry { columns, .. } in topics {
         let is_gone = |summary: &TopicSummary| !summary.is_of(columns) && summary.of.name < columns.name;
         while let Some((_, gone)) = known.next_if(|(_, summary)| is_gone(summary)) {
             gone.load(loads, -1);
         }
+
         let before = known.next_if(|(_, summary)| summary.is_of(columns) || summary.of.name == columns.name);
         let summary = match before {
             Some((index, summary)) if summary.is_of(columns) => {
@@ -151,6 +152,7 @@ pub fn update_summaries(
         };
         summaries.push(summary);
     }
+
     known.for_each(|(_, gone)| gone.load(loads, -1));
     loads.retain(|_, load| *load != BrokerLoad::default());
     (summaries, partition_columns)

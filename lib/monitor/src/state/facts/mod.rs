@@ -152,11 +152,10 @@ impl ClusterState {
         match self.quorum.as_ref().map(|seen| &seen.value) {
             // `kr pulse` polls only once, so there is no earlier response that could be outdated.
             Some(Err(UnknownReason::Failed(why) | UnknownReason::Unreachable(why))) => Some(why.to_string()),
-            _ => self
-                .failures
-                .get(&Purpose::Quorum)
-                .filter(|_| self.is_quorum_lost())
-                .map(|failure| failure.error.to_string()),
+            _ => {
+                let failure = self.failures.get(&Purpose::Quorum)?;
+                self.is_quorum_lost().then(|| failure.error.to_string())
+            }
         }
     }
 
