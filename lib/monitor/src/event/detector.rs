@@ -84,6 +84,7 @@ impl EventDetector {
     pub fn observe(&mut self, seen: &Observation) -> Vec<Event> {
         self.looks += 1;
         let mut events = Events { number: self.looks, events: Vec::new() };
+
         match seen {
             Observation::Cluster(seen) => self.look_at_cluster(&seen.value, seen.as_of, &mut events),
             Observation::Quorum(seen) => {
@@ -105,16 +106,19 @@ impl EventDetector {
             }
             _ => return Vec::new(),
         }
+
         // Topics were already observed above, to compare them.
         if !matches!(seen, Observation::Topics(_)) {
             self.known_state.observe(seen);
         }
+
         if self.is_exact {
             let all = std::mem::take(&mut events.events);
             let is_quorum = |event: &Event| event.change.kind() == EventKind::Controller;
             self.held.extend(all.iter().filter(|event| is_quorum(event)).cloned());
             events.events = all.into_iter().filter(|event| event.change.kind() == EventKind::Group).collect();
         }
+
         self.note_gap(seen, &mut events);
         events.events
     }
@@ -137,6 +141,7 @@ impl EventDetector {
         let when = EventTime::Between(since, at);
         let mut add = |change| events.add(when, Source::Cluster, change);
         let change = |broker| BrokerChange { broker, epoch: None };
+
         for broker in &now.brokers {
             match before.brokers.iter().find(|known| known.id == broker.id) {
                 None => add(Change::Registered(change(broker.id))),
@@ -147,18 +152,23 @@ impl EventDetector {
                 Some(_) => {}
             }
         }
+
         for known in &before.brokers {
             if !now.brokers.iter().any(|broker| broker.id == known.id) {
                 add(Change::Unregistered(change(known.id)));
             }
         }
+
         // In ZooKeeper mode, epochs are unknown and there is no quorum to ask.
-        let (from, to) = (before.zookeeper_controller, now.zookeeper_controller);
+        let from = before.zookeeper_controller;
+        let to = now.zookeeper_controller;
         if now.mode == Some(Mode::ZooKeeper) && before.mode == now.mode && from != to {
             add(Change::Controller { from, to, from_epoch: None, to_epoch: None, without: None });
         }
+
         if before.metadata_version != now.metadata_version && before.metadata_version.is_some() {
-            let (from, to) = (before.metadata_version, now.metadata_version);
+            let from = before.metadata_version;
+            let to = now.metadata_version;
             add(Change::Feature { name: "metadata.version".into(), from, to });
         }
     }
@@ -172,11 +182,13 @@ impl EventDetector {
         if now.epoch < before.epoch {
             return;
         }
+
         let since = self.quorum_at.replace(at).unwrap_or(at);
         let when = EventTime::Between(since, at);
         if now.leader.is_none() {
             self.leaderless_since.get_or_insert(since);
         }
+
         if (before.leader, before.epoch) != (now.leader, now.epoch) {
             let without = now.leader.and_then(|_| self.leaderless_since.take()).map(|then| at.since(then));
             let change = Change::Controller {
@@ -188,8 +200,10 @@ impl EventDetector {
             };
             events.add(when, Source::Quorum, change);
         }
+
         let ids = |quorum: &Quorum| quorum.voters.iter().map(|voter| voter.id).collect::<Vec<_>>();
-        let (from, to) = (ids(before), ids(now));
+        let from = ids(before);
+        let to = ids(now);
         if from != to {
             events.add(when, Source::Quorum, Change::Voters { from, to });
         }
@@ -240,11 +254,13 @@ impl EventDetector {
             self.groups = Some(SeenGroups { at, states: now, is_complete });
             return;
         };
+
         let when = EventTime::Between(since, at);
         let mut add = |id: &Arc<str>, from: Option<Arc<str>>, to: Option<Arc<str>>| {
             let change = Change::Group { id: Arc::clone(id), from, to };
             events.add(when, Source::Groups, change);
         };
+
         for (id, state) in &before {
             match now.get(id) {
                 Some(to) if to != state => add(id, state.clone(), to.clone()),
@@ -261,6 +277,7 @@ impl EventDetector {
                 add(id, None, state.clone());
             }
         }
+
         self.groups = Some(SeenGroups { at, states: now, is_complete });
     }
 }
@@ -308,10 +325,14 @@ fn compare_partition(
 ) {
     let partition = TopicPartition::new(Arc::clone(topic), id);
     let mut add = |change| events.add(when, Source::Metadata, change);
-    if before.replicas != now.replicas {
-        let (from, to) = (before.replicas.to_vec(), now.replicas.to_vec());
+
+    let is_reassigned = before.replicas != now.replicas;
+    if is_reassigned {
+        let from = before.replicas.to_vec();
+        let to = now.replicas.to_vec();
         add(Change::Replicas { topic_partition: partition.clone(), from, to });
     }
+
     if (before.leader, before.epoch) != (now.leader, now.epoch) {
         let is_unclean = is_unclean(before, now);
         add(Change::Leader {
@@ -323,7 +344,7 @@ fn compare_partition(
             is_unclean,
         });
     }
-    let is_reassigned = before.replicas != now.replicas;
+
     for change in isr_changes(&partition, before.isr, now.isr, now.epoch, is_reassigned) {
         add(change);
     }
@@ -357,8 +378,8 @@ pub fn isr_changes(
     epoch: Option<LeaderEpoch>,
     is_reassigned: bool,
 ) -> Vec<Change> {
-    let left = before.iter().any(|node| !now.contains(node));
-    let came = now.iter().any(|node| !before.contains(node));
+    let has_removed = before.iter().any(|node| !now.contains(node));
+    let has_added = now.iter().any(|node| !before.contains(node));
     let stayed = || before.iter().copied().filter(|node| now.contains(node)).collect::<Vec<_>>();
     let change = |from: Vec<NodeId>, to: Vec<NodeId>| IsrChange {
         topic_partition: partition.clone(),
@@ -366,7 +387,8 @@ pub fn isr_changes(
         to,
         epoch,
     };
-    match (left, came) {
+
+    match (has_removed, has_added) {
         (false, false) => Vec::new(),
         (true, false) => vec![Change::IsrShrink(change(before.to_vec(), now.to_vec()))],
         (false, true) => vec![Change::IsrExpand(change(before.to_vec(), now.to_vec()))],

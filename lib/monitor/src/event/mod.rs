@@ -276,7 +276,8 @@ impl Change {
         match self {
             Self::Fault { node, .. } => node.iter().copied().collect(),
             Self::Leader { from, to, .. } | Self::Controller { from, to, .. } => {
-                from.iter().chain(to.iter().filter(|_| from != to)).copied().collect()
+                let new_leader = if from == to { None } else { *to };
+                from.iter().copied().chain(new_leader).collect()
             }
             Self::IsrShrink(isr) | Self::IsrExpand(isr) => {
                 let gone = isr.from.iter().filter(|id| !isr.to.contains(id));

@@ -52,9 +52,11 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
 pub fn findings(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<PartitionFinding> {
     let Some(partition) = cluster.partition(topic_partition) else { return Vec::new() };
     let adding = cluster.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
-    let (leader, replicas, isr) = (partition.leader, partition.replicas, partition.isr);
-    let replication = Replication { leader, replicas, isr, adding };
-    let elr = cluster.elr.get(topic_partition).filter(|_| cluster.elr_age(topic_partition).is_none());
+    let leader = partition.leader;
+    let replication = Replication { leader, replicas: partition.replicas, isr: partition.isr, adding };
+
+    let is_elr_current = cluster.elr_age(topic_partition).is_none();
+    let elr = if is_elr_current { cluster.elr.get(topic_partition) } else { None };
     let elr = elr.and_then(|seen| seen.value.eligible.as_ref().ok());
     let throttles = Facts { nodes: cluster.node_facts(), ..Facts::default() };
 
@@ -94,12 +96,17 @@ fn facts(
 
 /// Returns the number of records that a replica lacks, unless the offsets are outdated.
 fn current_lag(cluster: &ClusterState, topic_partition: &TopicPartition, id: NodeId) -> Option<i64> {
-    cluster.behind(topic_partition, id).filter(|_| cluster.ends_age(topic_partition).is_none())
+    let lag = cluster.behind(topic_partition, id)?;
+    let is_current = cluster.ends_age(topic_partition).is_none();
+    is_current.then_some(lag)
 }
 
 /// Returns the records per second by which a replica grows, unless the offsets are outdated.
 fn current_rate(cluster: &ClusterState, topic_partition: &TopicPartition, id: NodeId) -> Option<f64> {
-    let track = cluster.ends.get(topic_partition).filter(|_| cluster.ends_age(topic_partition).is_none())?;
+    let track = cluster.ends.get(topic_partition)?;
+    if cluster.ends_age(topic_partition).is_some() {
+        return None;
+    }
     track.samples.get(&id)?.rate()
 }
 
@@ -249,73 +256,84 @@ fn lagging(
 
 /// Returns the evidence for a replica whose broker is fenced.
 fn fenced(cluster: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evidence> {
-    let mut evidence = Vec::new();
-    let fence = fence_of(cluster, id);
-    let shutdown = fence.and_then(|fence| shutdown_before(cluster, fence));
-    match fence {
-        Some(fence) => {
-            let came_with = |kind| {
-                cluster.event_groups.iter().rev().any(|event_group| event_group.has_batch_of(fence, kind))
-            };
-            let is_exact = fence.source == Source::MetadataLog;
-            let cause = if shutdown.is_some() {
-                "it had shut down cleanly"
-            } else if is_exact && came_with(EventKind::Broker) {
-                "it registered again"
-            } else if is_exact && came_with(EventKind::Leader) {
-                "no heartbeat in time"
-            } else {
-                // A broker without leaderships is fenced immediately on shutdown. Polled metadata does not contain the
-                // reason either.
-                "it was shut down, or sent no heartbeat in time"
-            };
-            evidence.extend(shutdown.map(|shutdown| {
-                let text = format!("broker {id} began a controlled shutdown");
-                Evidence::at(shutdown.when, text)
-            }));
-            evidence.push(Evidence::at(fence.when, format!("the controller fenced broker {id}: {cause}")));
-            let mut causes = shutdown.into_iter().chain([fence]);
-            if let Some(shrink) = shrink
-                && let Some(cause) = causes.find(|cause| cause.batch == shrink.batch)
-            {
-                let alike = cluster
-                    .event_groups
-                    .iter()
-                    .rev()
-                    .find(|event_group| event_group.has_batch_of(cause, EventKind::IsrShrink));
-                let alike = alike.map_or(1, |event_group| event_group.count);
-                let text =
-                    format!("this removed it from {} ISRs (not because of lag)", format::count(alike.into()));
-                evidence.push(Evidence::at(shrink.when, text));
-            }
-        }
-        None => evidence.push(Evidence::now(match cluster.broker(id) {
+    let mut evidence = match fence_of(cluster, id) {
+        Some(fence) => observed_fence(cluster, id, fence, shrink),
+        None => vec![Evidence::now(match cluster.broker(id) {
             Some(broker) if broker.is_fenced => format!("broker {id} was fenced before kr started"),
             Some(_) => format!("broker {id} is not fenced, but does not answer this machine"),
             None => format!("the cluster does not list broker {id}"),
-        })),
-    }
+        })],
+    };
+
     evidence.extend(reach_of(cluster, id).map(|(evidence, _)| evidence));
     evidence.extend(common_cause(cluster, id));
+    evidence
+}
+
+/// Describes an observed fencing of broker `id`: the shutdown before it, its cause and its effect on ISRs.
+fn observed_fence(
+    cluster: &ClusterState,
+    id: NodeId,
+    fence: &Event,
+    shrink: Option<&Event>,
+) -> Vec<Evidence> {
+    let shutdown = shutdown_before(cluster, fence);
+    let came_with =
+        |kind| cluster.event_groups.iter().rev().any(|event_group| event_group.has_batch_of(fence, kind));
+    let is_exact = fence.source == Source::MetadataLog;
+    let cause = if shutdown.is_some() {
+        "it had shut down cleanly"
+    } else if is_exact && came_with(EventKind::Broker) {
+        "it registered again"
+    } else if is_exact && came_with(EventKind::Leader) {
+        "no heartbeat in time"
+    } else {
+        // A broker without leaderships is fenced immediately on shutdown. Polled metadata does not contain the
+        // reason either.
+        "it was shut down, or sent no heartbeat in time"
+    };
+
+    let mut evidence = Vec::new();
+    if let Some(shutdown) = shutdown {
+        evidence.push(Evidence::at(shutdown.when, format!("broker {id} began a controlled shutdown")));
+    }
+    evidence.push(Evidence::at(fence.when, format!("the controller fenced broker {id}: {cause}")));
+
+    let mut causes = shutdown.into_iter().chain([fence]);
+    if let Some(shrink) = shrink
+        && let Some(cause) = causes.find(|cause| cause.batch == shrink.batch)
+    {
+        let shrinks = cluster
+            .event_groups
+            .iter()
+            .rev()
+            .find(|event_group| event_group.has_batch_of(cause, EventKind::IsrShrink));
+        let isr_count = shrinks.map_or(1, |event_group| event_group.count);
+        let text =
+            format!("this removed it from {} ISRs (not because of lag)", format::count(isr_count.into()));
+        evidence.push(Evidence::at(shrink.when, text));
+    }
     evidence
 }
 
 /// Returns evidence if all under-replicated partitions lack the same broker.
 fn common_cause(cluster: &ClusterState, id: NodeId) -> Option<Evidence> {
     let total = cluster.counts.under_replicated;
-    let mine = cluster.loads.get(&id).map_or(0, |load| load.lagging);
-    let missed = cluster.loads.values().filter(|load| load.lagging > 0).count();
-    let is_alone = missed == 1;
+    if total <= 1 {
+        return None;
+    }
+
+    let lagging_here = cluster.loads.get(&id).map_or(0, |load| load.lagging);
+    let affected_brokers = cluster.loads.values().filter(|load| load.lagging > 0).count();
     let count = format::count(total as i64);
-    Some(Evidence::now(if is_alone {
+    Some(Evidence::now(if affected_brokers == 1 {
         format!("in all {count} under-replicated partitions, only broker {id} is out of sync")
     } else {
         format!(
-            "broker {id} is out of sync in {} of {count} under-replicated partitions; {missed} brokers are affected",
-            format::count(mine)
+            "broker {id} is out of sync in {} of {count} under-replicated partitions; {affected_brokers} brokers are affected",
+            format::count(lagging_here)
         )
     }))
-    .filter(|_| total > 1)
 }
 
 /// Returns the evidence for a reassignment.
@@ -361,6 +379,7 @@ fn not_preferred(
             evidence.push(Evidence::at(fence.when, format!("broker {id} was fenced")));
         }
     }
+
     let id = preferred.map_or("none".to_owned(), |id| id.to_string());
     evidence.push(Evidence::now(format!("the preferred leader, broker {id}, is in the ISR")));
     evidence

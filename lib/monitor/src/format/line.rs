@@ -20,8 +20,9 @@ pub fn describe_change(change: &Change) -> String {
                 format!("{topic_partition}: leader {} -> {}", text_or(*from, "none"), text_or(*to, "none"));
             let _ = write!(text, ", epoch {} -> {}", text_or(*from_epoch, "?"), text_or(*to_epoch, "?"));
             if let Some(hidden) = hidden_steps(*from_epoch, *to_epoch) {
-                let (s, were) = if hidden == 1 { ("", "was") } else { ("s", "were") };
-                let _ = write!(text, ", {hidden} election{s} in between {were} not seen");
+                let ending = if hidden == 1 { "" } else { "s" };
+                let were = if hidden == 1 { "was" } else { "were" };
+                let _ = write!(text, ", {hidden} election{ending} in between {were} not seen");
             }
             if *is_unclean == Some(true) {
                 text.push_str(", unclean: records may be lost");
@@ -48,8 +49,8 @@ pub fn describe_change(change: &Change) -> String {
         }
         Change::Voters { from, to } => format!("voters {} -> {}", ids(from), ids(to)),
         Change::TopicCreated { topic, partitions } => {
-            let s = if *partitions == 1 { "" } else { "s" };
-            format!("{topic}: created, {partitions} partition{s}")
+            let ending = if *partitions == 1 { "" } else { "s" };
+            format!("{topic}: created, {partitions} partition{ending}")
         }
         Change::TopicDeleted { topic } => format!("{topic}: deleted"),
         Change::PartitionsAdded { topic, from, to } => format!("{topic}: partitions {from} -> {to}"),

@@ -241,6 +241,7 @@ impl LogState {
                     self.voters = change.voters.iter().map(|voter| voter.voter_id).collect();
                     self.voters.sort_unstable();
                 }
+
                 let from = self.controller.replace((change.leader_id, epoch));
                 // If the same leader is elected again, there is an event as well, because the epoch changed.
                 let without = self.last_at.map(|last| position.at.since(last));
@@ -256,6 +257,7 @@ impl LogState {
             ControlRecord::KraftVoters(record) => {
                 let mut to: Vec<NodeId> = record.voters.iter().map(|voter| voter.voter_id).collect();
                 to.sort_unstable();
+
                 let from = std::mem::replace(&mut self.voters, to.clone());
                 if !from.is_empty() && from != to {
                     events.push(event(position, Change::Voters { from, to }));
@@ -314,8 +316,8 @@ impl LogState {
             MetadataRecord::PartitionChange(record) => self.change_partition(record, position, events),
             MetadataRecord::Config(record) => events.push(event(position, config(&record))),
             MetadataRecord::FeatureLevel(record) => {
-                let (name, to): (Arc<str>, _) = (record.name.into(), Some(record.feature_level));
-                let to = to.filter(|level| *level != 0);
+                let name: Arc<str> = record.name.into();
+                let to = (record.feature_level != 0).then_some(record.feature_level);
                 let from = match to {
                     Some(level) => self.features.insert(Arc::clone(&name), level),
                     None => self.features.remove(&name),
@@ -433,15 +435,20 @@ impl LogState {
         let row =
             usize::try_from(record.partition_id.0).ok().and_then(|index| topic.partitions.get_mut(index));
         let Some(Some(row)) = row else { return };
+
         self.changed.insert(record.topic_id);
         let id = TopicPartition::new(name, record.partition_id);
         let before = row.clone();
         row.change(record.clone());
         self.reassignments.note(record.topic_id, record.partition_id, row.is_reassigned());
-        if before.replicas != row.replicas {
-            let (from, to) = (before.replicas.to_vec(), row.replicas.to_vec());
+
+        let is_reassigned = before.replicas != row.replicas;
+        if is_reassigned {
+            let from = before.replicas.to_vec();
+            let to = row.replicas.to_vec();
             events.push(event(position, Change::Replicas { topic_partition: id.clone(), from, to }));
         }
+
         if (before.leader, before.epoch) != (row.leader, row.epoch) {
             let elected = row.leader.filter(|leader| before.leader != Some(*leader));
             let is_unclean = elected.map(|leader| before.is_unclean_election(&record, leader));
@@ -455,7 +462,7 @@ impl LogState {
             };
             events.push(event(position, change));
         }
-        let is_reassigned = before.replicas != row.replicas;
+
         let changes = isr_changes(&id, &before.isr, &row.isr, Some(row.epoch), is_reassigned);
         events.extend(changes.into_iter().map(|change| event(position, change)));
     }

@@ -91,12 +91,14 @@ impl Ledger {
     }
 
     fn count_lost(&mut self) {
-        let (position, highest) = (self.position, self.highest);
+        let position = self.position;
+        let highest = self.highest;
         let is_behind = |number: u64, offset: Option<Offset>| match offset {
             Some(offset) => offset < position,
             // An idempotent producer preserves the order, so a record that was sent later has a higher offset.
             None => highest.is_some_and(|highest| highest > number),
         };
+
         let lost = &mut self.lost;
         self.awaited.retain(|number, offset| {
             let stays = !is_behind(*number, *offset);

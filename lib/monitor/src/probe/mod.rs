@@ -117,6 +117,7 @@ impl Probe {
         let guard = Guard::strict(options.guard.read_only);
         guard.consent(Operation::TOPIC_CREATE);
         guard.consent(Operation::PRODUCE);
+
         let options = Options {
             client_id: "kr-lab-probe".to_owned(),
             request_timeout: REQUEST_WAIT,
@@ -129,6 +130,7 @@ impl Probe {
         };
         let writer = Client::connect(options.clone()).await?;
         let reader = Client::connect(options).await?;
+
         let topic = NewTopic {
             name: TOPIC.to_owned(),
             partitions: Some(PARTITIONS),
@@ -137,11 +139,13 @@ impl Probe {
             configs: BTreeMap::from([("retention.ms".to_owned(), "600000".to_owned())]),
         };
         for (_, created) in writer.create_topics(&[topic], false).await? {
-            match created {
-                Err(error) if error.code() != Some(ErrorCode::TOPIC_ALREADY_EXISTS) => return Err(error),
-                _ => {}
+            if let Err(error) = created
+                && error.code() != Some(ErrorCode::TOPIC_ALREADY_EXISTS)
+            {
+                return Err(error);
             }
         }
+
         let mut consumer = Consumer::new(&reader, ConsumerOptions::default());
         let partitions = (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest));
         let spans =
@@ -151,6 +155,7 @@ impl Probe {
             ledgers[span.topic_partition.partition.0 as usize].passed(span.from);
         }
         consumer.assign(spans);
+
         Ok(Self {
             producer: Producer::new(&writer, ProducerOptions::default()),
             reader,

@@ -91,12 +91,14 @@ impl Frame {
         let (first, rest) = rest.split_first_chunk::<8>().ok_or(RecordingError::Bytes)?;
         let (last, rest) = rest.split_first_chunk::<8>().ok_or(RecordingError::Bytes)?;
         let (events, rest) = rest.split_first_chunk::<8>().ok_or(RecordingError::Bytes)?;
+
         let kind = match kind {
             0 => FrameKind::Entries,
             1 => FrameKind::Base,
             _ => return Err(RecordingError::Bytes),
         };
-        let (first, last) = (Time(i64::from_le_bytes(*first)), Time(i64::from_le_bytes(*last)));
+        let first = Time(i64::from_le_bytes(*first));
+        let last = Time(i64::from_le_bytes(*last));
         Ok(Self { kind, first, last, events: u64::from_le_bytes(*events), bytes: rest.to_vec() })
     }
 }
@@ -221,37 +223,36 @@ impl RecordingBuffer {
 
     /// Starts a frame, with a base if one is due.
     fn begin(&mut self, at: Time) {
-        let is_worth_it = self.since_base >= self.base_bytes.max(BASE_BYTES);
-        let is_old = at.0 - self.base_at.0 >= BASE_MS;
+        let has_outgrown_base = self.since_base >= self.base_bytes.max(BASE_BYTES);
+        let is_base_old = at.0 - self.base_at.0 >= BASE_MS;
         let events = self.state.cluster_state.events_seen;
-        if self.packer.is_some() && !is_worth_it && !is_old {
+        if self.packer.is_some() && !has_outgrown_base && !is_base_old {
             self.open = Some(OpenFrame { kind: FrameKind::Entries, first: at, events, bytes: 0 });
             return;
         }
+
         self.open = Some(OpenFrame { kind: FrameKind::Base, first: at, events, bytes: 0 });
         self.packer = Some(packer());
         self.clock = at;
         self.scratch.clear();
-        let base = RecordedEntry::Base(Box::new(self.state.clone()));
-        stored::write(&(0_i64, base), &mut self.scratch);
-        if self.state.cluster_state.lab != Lab::default() {
-            let lab = RecordedEntry::Lab(Box::new(self.state.cluster_state.lab.clone()));
-            stored::write(&(0_i64, lab), &mut self.scratch);
+
+        let cluster_state = &self.state.cluster_state;
+        let mut add = |entry: RecordedEntry| stored::write(&(0_i64, entry), &mut self.scratch);
+        add(RecordedEntry::Base(Box::new(self.state.clone())));
+        if cluster_state.lab != Lab::default() {
+            add(RecordedEntry::Lab(Box::new(cluster_state.lab.clone())));
         }
-        if *self.state.cluster_state.diagnosis != Diagnosis::default() {
-            let diagnosis = RecordedEntry::Diagnosis(Box::new((*self.state.cluster_state.diagnosis).clone()));
-            stored::write(&(0_i64, diagnosis), &mut self.scratch);
+        if *cluster_state.diagnosis != Diagnosis::default() {
+            add(RecordedEntry::Diagnosis(Box::new((*cluster_state.diagnosis).clone())));
         }
-        if self.state.cluster_state.watched != Watched::default() {
-            stored::write(
-                &(0_i64, RecordedEntry::Watched(self.state.cluster_state.watched.clone())),
-                &mut self.scratch,
-            );
+        if cluster_state.watched != Watched::default() {
+            add(RecordedEntry::Watched(cluster_state.watched.clone()));
         }
-        let analyses = self.state.cluster_state.group_analyses();
+        let analyses = cluster_state.group_analyses();
         if !analyses.is_empty() {
-            stored::write(&(0_i64, RecordedEntry::GroupAnalyses(analyses)), &mut self.scratch);
+            add(RecordedEntry::GroupAnalyses(analyses));
         }
+
         self.write();
         self.flush();
         self.base_at = at;

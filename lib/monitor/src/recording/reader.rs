@@ -105,8 +105,10 @@ impl RecordingReader {
             match self.ahead.pop_front() {
                 // Later bases contain nothing new.
                 Some((at, RecordedEntry::Base(state))) => {
-                    if !std::mem::replace(&mut self.has_begun, true) {
-                        (self.clock, self.state) = (at, *state);
+                    if !self.has_begun {
+                        self.has_begun = true;
+                        self.clock = at;
+                        self.state = *state;
                     }
                 }
                 // This equals the state after the previous messages.
@@ -145,6 +147,7 @@ impl RecordingReader {
     fn unpack(&mut self, buffer: &RecordingBuffer) -> Result<bool, RecordingError> {
         let Some(frame) = buffer.frame(self.next) else { return Ok(false) };
         self.next += 1;
+
         if frame.kind == FrameKind::Base {
             self.unpacker = Some(Decoder::new(Sink::default()).map_err(|_| RecordingError::Bytes)?);
         }
@@ -154,6 +157,7 @@ impl RecordingReader {
             .and_then(|()| unpacker.flush())
             .map_err(|_| RecordingError::Bytes)?;
         let bytes = std::mem::take(&mut unpacker.get_mut().0);
+
         let mut input = bytes.as_slice();
         let mut at = frame.first;
         let mut is_first = true;
@@ -162,6 +166,7 @@ impl RecordingReader {
             if let RecordedEntry::Base(state) = &mut entry {
                 state.cluster_state.rebuild_event_groups();
             }
+
             // The first entry's time difference refers to the previous frame, so use the time of the frame instead.
             at = if is_first {
                 frame.first

@@ -93,7 +93,9 @@ impl Serialize for TopicColumns {
         for (_, Partition { leader, epoch, replicas, isr, offline }) in self.partitions() {
             partitions.push(StoredPartition { leader, epoch, replicas, isr, offline });
         }
-        let (name, id) = (Arc::clone(&self.name), self.id.map(|id| id.0.into_bytes()));
+
+        let name = Arc::clone(&self.name);
+        let id = self.id.map(|id| id.0.into_bytes());
         StoredTopic { name, id, is_internal: self.is_internal, partitions }.serialize(serializer)
     }
 }

@@ -107,12 +107,15 @@ impl TopicColumns {
         let index = usize::try_from(number.0).ok()?;
         let cells = self.rows.get(index)?;
         scan_counter::count();
+
         let end = self.rows.get(index + 1).map_or(self.nodes.len(), |next| next.start as usize);
         let nodes = &self.nodes[cells.start as usize..end];
         let (replicas, rest) = nodes.split_at(cells.replicas as usize);
         let (isr, offline) =
             if cells.isr == SAME { (replicas, rest) } else { rest.split_at(cells.isr as usize) };
-        let (leader, epoch) = (NodeId::from_wire(cells.leader), LeaderEpoch::from_wire(cells.epoch));
+
+        let leader = NodeId::from_wire(cells.leader);
+        let epoch = LeaderEpoch::from_wire(cells.epoch);
         Some(Partition { leader, epoch, replicas, isr, offline })
     }
 
@@ -180,7 +183,7 @@ impl TopicList {
         topics: &[Arc<TopicColumns>],
         merged: impl Fn(&Arc<TopicColumns>, &Arc<TopicColumns>) -> Arc<TopicColumns>,
     ) -> Vec<TopicChange> {
-        let mut turns = Vec::new();
+        let mut changes = Vec::new();
         let mut all = Vec::with_capacity(topics.len());
         let mut known = self.0.iter().peekable();
         for topic in topics {
@@ -189,27 +192,29 @@ impl TopicList {
                 let order = if Arc::ptr_eq(old, topic) { Ordering::Equal } else { old.name.cmp(&topic.name) };
                 match order {
                     Ordering::Less => {
-                        turns.push(TopicChange { before: Some(Arc::clone(old)), now: None });
+                        changes.push(TopicChange { before: Some(Arc::clone(old)), now: None });
                         known.next();
                     }
                     Ordering::Equal => break known.next(),
                     Ordering::Greater => break None,
                 }
             };
+
             let now = match found {
                 Some(old) if Arc::ptr_eq(old, topic) => Arc::clone(topic),
                 Some(old) => merged(old, topic),
                 None => Arc::clone(topic),
             };
             if found.is_none_or(|old| !Arc::ptr_eq(old, &now)) {
-                turns.push(TopicChange { before: found.cloned(), now: Some(Arc::clone(&now)) });
+                changes.push(TopicChange { before: found.cloned(), now: Some(Arc::clone(&now)) });
             }
             all.push(now);
         }
+
         let gone = known.map(|old| TopicChange { before: Some(Arc::clone(old)), now: None });
-        turns.extend(gone);
+        changes.extend(gone);
         self.0 = all.into();
-        turns
+        changes
     }
 }
 

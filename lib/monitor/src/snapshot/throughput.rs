@@ -52,7 +52,7 @@ pub struct Throughput {
 impl Throughput {
     /// Adds a measurement to the earlier ones.
     pub fn after(before: Option<&Self>, as_of: Time, latest: TopicMeasurement) -> Self {
-        let before = before.filter(|_| latest.writes != Err(UnknownReason::NotAsked));
+        let before = if latest.writes == Err(UnknownReason::NotAsked) { None } else { before };
         let earlier = before.into_iter().flat_map(|before| &before.history);
         let mut history: VecDeque<_> =
             earlier.filter(|(at, _)| as_of.since(*at) < HISTORY).cloned().collect();
