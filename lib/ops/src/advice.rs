@@ -83,12 +83,8 @@ fn plan(facts: &Facts, remedy: &Remedy) -> Option<Plan> {
         }
         Remedy::CancelStalledMoves => {
             let mut stalled = facts.under_way.clone()?;
-            stalled.retain(|_, moving| {
-                moving
-                    .awaited(facts.profile)
-                    .iter()
-                    .any(|id| facts.in_service().all(|broker| broker.id != *id))
-            });
+            let is_out_of_service = |id: &_| facts.in_service().all(|broker| broker.id != *id);
+            stalled.retain(|_, moving| moving.awaited(facts.profile).iter().any(is_out_of_service));
             vec![Change::CancelMoves(stalled)]
         }
         Remedy::SetMinIsr { topic, min_isr } => {

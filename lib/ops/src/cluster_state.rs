@@ -78,6 +78,7 @@ pub async fn read_to_compare(
     };
     let ClusterRead { content, failures, unsupported } =
         ClusterRead::of(client, &sections, needs_configs).await;
+
     let is_declared = |section: &Section| match section {
         Section::Topics => true,
         Section::Acls => wanted.acls.iter().flatten().next().is_some(),
@@ -88,6 +89,7 @@ pub async fn read_to_compare(
     let mut failures: Vec<Failure> =
         failures.into_iter().chain(unsupported).map(|(_, failure)| failure).collect();
     failures.extend(outdated(client));
+
     let mut state = ClusterState { content, hidden_topics: BTreeSet::new() };
     let (Some(declared), Some(listed)) = (&wanted.topics, &state.content.topics) else {
         return (state, failures);
@@ -96,6 +98,7 @@ pub async fn read_to_compare(
         // The client reports the gap if the list may lack topics of the scope.
         client.hidden(Listing::Topics).await;
     }
+
     let unlisted: Vec<&str> =
         declared.keys().filter(|name| !listed.contains_key(*name)).map(String::as_str).collect();
     match client.hidden_topics(&unlisted).await {

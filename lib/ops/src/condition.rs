@@ -97,6 +97,7 @@ impl FromStr for Condition {
         let wrong = |wanted: &str| format!("`{text}` is not a condition: use {wanted}");
         let (kind, rest) = text.split_once('=').map_or((text, None), |(kind, rest)| (kind, Some(rest)));
         let named = |name: &str| Some(name.to_owned()).filter(|name| !name.is_empty());
+
         match (kind, rest) {
             ("isr-full", None) => Ok(Self::IsrFull(None)),
             ("isr-full", Some(topic)) => {
@@ -154,11 +155,15 @@ impl Condition {
         if matches!(self, Self::Group { .. } | Self::Lag { .. }) {
             return self.observe(client).await;
         }
+
         client.catch_up(&[]).await;
         let (holds, seen) = self.observe(client).await?;
-        if let Some(outdated) = client.outdated().filter(|_| holds) {
+        if let Some(outdated) = client.outdated()
+            && holds
+        {
             return Ok((false, outdated.to_string()));
         }
+
         if holds && matches!(self, Self::IsrFull(_)) {
             let doubt = unconfirmed::doubts(client).await.into_iter().next();
             return Ok(doubt.map_or((true, seen), |doubt| (false, doubt.message)));
@@ -177,11 +182,11 @@ impl Condition {
                 (None, exists) => (!exists, "it does not exist".to_owned()),
                 (Some(_), false) => (false, "it exists".to_owned()),
                 (Some(topic), true) => {
-                    let headless = topic.partitions.iter().filter(|p| p.leader.is_none()).count();
-                    (
-                        headless == 0,
-                        format!("{headless} of {} partitions have no leader", topic.partitions.len()),
-                    )
+                    let leaderless =
+                        topic.partitions.iter().filter(|partition| partition.leader.is_none()).count();
+                    let seen =
+                        format!("{leaderless} of {} partitions have no leader", topic.partitions.len());
+                    (leaderless == 0, seen)
                 }
             }),
             Self::Group { id, state } => group(client, id, state).await,
@@ -198,6 +203,7 @@ impl Condition {
                 if brokers.is_empty() {
                     return Ok((false, "the cluster lists no brokers yet".to_owned()));
                 }
+
                 let broker = brokers.iter().find(|broker| broker.id == NodeId(*id));
                 let is_in_service = broker.is_some_and(|broker| broker.is_fenced != Some(true));
                 let seen = match broker {
@@ -226,7 +232,11 @@ impl Condition {
         listing: Listing,
         (holds, seen): (bool, String),
     ) -> Result<(bool, String), OpsError> {
-        let Some(hidden) = client.hidden(listing).await.filter(|_| holds) else { return Ok((holds, seen)) };
+        let hidden = match client.hidden(listing).await {
+            Some(hidden) if holds => hidden,
+            _ => return Ok((holds, seen)),
+        };
+
         let error = OpsError::new(hidden_failure(&hidden).kind, format!("cannot confirm {self}: {hidden}"));
         Err(if listing == Listing::Topics {
             error.hint("name each topic: --for isr-full=TOPIC")

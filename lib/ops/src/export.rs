@@ -35,12 +35,14 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
     let needs_configs = |name: &str| is_exported(&Object::Topic(name.to_owned()));
     let ClusterRead { mut content, failures, unsupported } =
         ClusterRead::of(client, &sections, needs_configs).await;
+
     let is_excepted =
         |topic: &Object| scope.includes(topic) && !scope.contains(topic) && !lookalikes.contains(topic);
     let excepted_topics: Vec<String> =
         content.objects(Section::Topics).into_iter().filter(is_excepted).map(|topic| topic.name()).collect();
     content.retain(is_exported);
     content.scope = scope;
+
     let mut comments = Vec::new();
     for (section, failure) in
         unsupported.iter().chain(&failures).filter(|(section, _)| !content.has(*section))
@@ -50,12 +52,14 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
     for section in sections.into_iter().filter(|section| !content.has(*section)).collect::<Vec<_>>() {
         content.remove(section);
     }
+
     if content.has(Section::Topics)
         && let Some(hidden) = client.hidden(Listing::Topics).await
     {
         comments.push(format!("Topics have no scope, because {hidden}"));
         content.scope.included.remove(&Section::Topics);
     }
+
     let mut without_configs = 0;
     for topic in content.topics.iter_mut().flat_map(|topics| topics.values_mut()) {
         topic.assignment.clear();
@@ -65,6 +69,7 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
     if without_configs > 0 {
         comments.push(format!("The configs of {} could not be read.", counted(without_configs, "topic")));
     }
+
     if content.scope.excepted.contains_key(&Section::Topics) {
         comments
             .push("The exceptions are the internal topics of applications such as Kafka Streams.".to_owned());
@@ -73,6 +78,7 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         comments
             .push("Passwords cannot be exported. A new user gets the one in $KR_PASSWORD_<NAME>.".to_owned());
     }
+
     Export {
         manifest: content,
         comments,

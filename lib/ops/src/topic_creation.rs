@@ -16,8 +16,8 @@ pub fn new_topic(name: &str, topic: &Topic) -> NewTopic {
     let is_assigned = !topic.assignment.is_empty();
     NewTopic {
         name: name.to_owned(),
-        partitions: topic.partitions.filter(|_| !is_assigned),
-        replication_factor: topic.replication_factor.filter(|_| !is_assigned),
+        partitions: if is_assigned { None } else { topic.partitions },
+        replication_factor: if is_assigned { None } else { topic.replication_factor },
         assignments: nodes(&topic.assignment),
         configs: topic.configs.clone().unwrap_or_default(),
     }

@@ -53,26 +53,24 @@ pub fn who_can<'a>(
         let host = if host == "*" { ANY_HOST } else { host };
         verdict(acls, &AclQuestion { principal, host, ..question }, None)
     };
+
     let checks = std::iter::once(question).chain(preceding_check(&question));
     let clients: BTreeSet<(&str, &str)> = checks
         .flat_map(|check| acls.about(check.resource_type, check.resource_name))
         .filter(|acl| acl.applies_to_operation(operation) && acl.has_possible_host(knows_subnets))
         .map(|acl| (acl.principal.as_str(), acl.host.as_str()))
         .collect();
+
     let access = |(principal, host): (&'a str, &'a str)| {
         let found = decide(principal, host);
-        let (allowed, acl) = match found {
+        let (is_allowed, acl) = match found {
             AclVerdict::Allowed(acl) => (true, acl),
             AclVerdict::Denied(acl) => (false, acl),
             AclVerdict::NoneMatches | AclVerdict::NoAcls => return None,
         };
         let is_own = acl.principal == principal && acl.host == host;
-        (is_own || decide(&acl.principal, &acl.host) != found).then_some(Access {
-            principal,
-            host,
-            is_allowed: allowed,
-            acl,
-        })
+        let is_listed = is_own || decide(&acl.principal, &acl.host) != found;
+        is_listed.then_some(Access { principal, host, is_allowed, acl })
     };
     clients.into_iter().filter_map(access).collect()
 }

@@ -68,6 +68,7 @@ pub fn findings<'a>(
             found.push((acl, AclProblem::NeverMatches(mistake)));
             continue;
         }
+
         let wider = index.covering(acl);
         let others = || wider.iter().copied().filter(|other| *other != acl);
         let same = others().find(|other| {
@@ -82,15 +83,23 @@ pub fn findings<'a>(
             let is_whole = other.operation == AclOperation::All || !implies_more(acl.operation);
             acl.permission == Permission::Allow && other.permission == Permission::Deny && is_whole
         });
-        let is_wide = acl.permission == Permission::Allow
-            && (acl.principal == "User:*" && acl.operation != AclOperation::Describe
-                || acl.operation == AclOperation::All && acl.resource_name == "*");
+
+        let is_open_to_everyone = acl.principal == "User:*" && acl.operation != AclOperation::Describe;
+        let covers_everything = acl.operation == AclOperation::All && acl.resource_name == "*";
+        let is_wide = acl.permission == Permission::Allow && (is_open_to_everyone || covers_everything);
         let is_missing = single_topic(acl).is_some_and(|name| missing_topics.contains(name));
-        found.extend(denial.map(|denial| (acl, AclProblem::Overridden(denial.clone()))));
-        found
-            .extend(same.filter(|_| denial.is_none()).map(|same| (acl, AclProblem::Redundant(same.clone()))));
-        found.extend(is_wide.then_some((acl, AclProblem::Wide)));
-        found.extend(is_missing.then_some((acl, AclProblem::NoSuchTopic)));
+
+        if let Some(denial) = denial {
+            found.push((acl, AclProblem::Overridden(denial.clone())));
+        } else if let Some(same) = same {
+            found.push((acl, AclProblem::Redundant(same.clone())));
+        }
+        if is_wide {
+            found.push((acl, AclProblem::Wide));
+        }
+        if is_missing {
+            found.push((acl, AclProblem::NoSuchTopic));
+        }
     }
     found
 }

@@ -28,11 +28,13 @@ pub async fn explaining<T>(
         Ok(value) => return Ok(value),
         Err(error) => error,
     };
-    if voters.is_empty()
-        || !matches!(error.class(), ErrorClass::TimedOut | ErrorClass::Temporary | ErrorClass::Unreachable)
-    {
+
+    let may_be_lost_quorum =
+        matches!(error.class(), ErrorClass::TimedOut | ErrorClass::Temporary | ErrorClass::Unreachable);
+    if voters.is_empty() || !may_be_lost_quorum {
         return Err(error.into());
     }
+
     let facts = Facts {
         silent_quorum: Some(error.to_string()),
         nodes: NodeFacts { voters, ..NodeFacts::default() },

@@ -54,11 +54,13 @@ impl Evidence {
         evidence.add(client.list_topics().await?, stopped);
         evidence.gaps.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
         evidence.nodes.extend(client.describe_cluster().await?.brokers.iter().map(|broker| broker.id));
+
         let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
         let wait = client.patience(NODE_WAIT);
         let (quorum, answers) =
             tokio::join!(confirmed_quorum(client, stopped), unconfirmed::versions(client, brokers, wait));
         evidence.set_quorum(quorum);
+
         let committed = evidence.quorum.as_ref().and_then(|quorum| quorum.status.high_watermark);
         let mut counted = stopped.clone();
         for (id, answer) in answers {
@@ -69,6 +71,7 @@ impl Evidence {
                 Ok(_) => topics_of(client, id).await.map_err(|error| with_causes(&error)),
                 Err(unanswered) => Err(unanswered.why),
             };
+
             match topics {
                 Ok(topics) => {
                     counted.insert(id);
@@ -82,10 +85,10 @@ impl Evidence {
                 }
             }
         }
-        evidence
-            .partitions
-            .values_mut()
-            .for_each(|partition| partition.isr.retain(|id| counted.contains(id)));
+
+        for partition in evidence.partitions.values_mut() {
+            partition.isr.retain(|id| counted.contains(id));
+        }
         evidence.read_min_isr(client).await;
         Ok(evidence)
     }
@@ -192,16 +195,19 @@ async fn confirmed_quorum(
             Err(error) => return Some(Err(error)),
         };
         let mut margin = FaultTolerance::of(&status, None);
+
         let leader = status.voters.iter().find(|voter| Some(voter.id) == status.leader);
         // Kafka reports the times of fetches since version 3.3.
         began_ms = began_ms.or(leader.and_then(|leader| leader.last_fetch_ms));
         let stops_voter = status.voters.iter().any(|voter| stopped.contains(&voter.id));
-        let proof_ms = began_ms.filter(|_| stops_voter).map(|ms| ms.saturating_add(FETCH_WAIT_MS));
+        let proof_ms = if stops_voter { began_ms.map(|ms| ms.saturating_add(FETCH_WAIT_MS)) } else { None };
+
         let unconfirmed =
             status.voters.iter().filter(|voter| voter.last_fetch_ms < proof_ms).map(|voter| voter.id);
         let matters =
             |id: &NodeId| Some(*id) != status.leader && !stopped.contains(id) && !margin.lost.contains(id);
         let unconfirmed: Vec<NodeId> = unconfirmed.filter(matters).collect();
+
         if unconfirmed.is_empty() || Instant::now() >= end {
             margin.lost.extend(unconfirmed);
             return Some(Ok(ConfirmedQuorum { status, margin }));

@@ -49,6 +49,7 @@ pub async fn add_expected_effects(
     let mut routes: Vec<Route<'_>> = targets.iter().map(ConfigTarget::route).collect();
     routes.dedup();
     client.catch_up(&routes).await;
+
     let mut unknown = Vec::new();
     for ((target, edits), (_, configs)) in edits.iter().zip(describe(client, &targets).await?) {
         let configs = match configs {
@@ -58,6 +59,7 @@ pub async fn add_expected_effects(
                 continue;
             }
         };
+
         for edit in edits {
             let change = KeyChange::of(target, edit, &configs);
             match (target, change.is_known) {
@@ -80,6 +82,7 @@ pub async fn add_expected_effects(
             report.items.push(change);
         }
     }
+
     warn_each(observer, unknown);
     Ok(())
 }
@@ -149,6 +152,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
     targets.dedup();
     let foreseen = report.items.clone();
     let began = Instant::now();
+
     loop {
         let described = client.describe_all_configs(&targets, WITH_SYNONYMS).await.unwrap_or_default();
         let configs: BTreeMap<ConfigTarget, Vec<ConfigEntry>> =
@@ -158,6 +162,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
             report.items.clone_from(&foreseen);
             return;
         }
+
         let mut differing = Vec::new();
         for (item, foreseen) in report.items.iter_mut().zip(&foreseen) {
             item.clone_from(foreseen);
@@ -165,6 +170,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
                 differing.push(format!("{} of {}", foreseen.key, foreseen.target));
             }
         }
+
         if differing.is_empty() {
             return;
         }

@@ -232,7 +232,8 @@ fn built_in_default(entry: &ConfigEntry) -> Option<String> {
     let default = entry.synonyms.iter().rfind(|synonym| synonym.source == ConfigSource::Default);
     match default {
         Some(default) => in_units_of(&entry.name, default),
-        None => entry.value.clone().filter(|_| entry.source == ConfigSource::Default),
+        None if entry.source == ConfigSource::Default => entry.value.clone(),
+        None => None,
     }
 }
 

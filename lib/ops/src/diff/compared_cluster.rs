@@ -123,7 +123,9 @@ async fn configs(client: &Client, include_internal: bool) -> Result<SectionConte
     let wanted = topics.filter(|topic| include_internal || !topic.is_internal);
     let mut targets: Vec<ConfigTarget> = wanted.map(|topic| ConfigTarget::Topic(topic.name)).collect();
     targets.push(ConfigTarget::BrokerDefault);
-    let (mut objects, mut gaps) = (Objects::new(), hidden(client, Listing::Topics).await);
+
+    let mut objects = Objects::new();
+    let mut gaps = hidden(client, Listing::Topics).await;
     let described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
     for (target, configs) in successes(described, &mut gaps) {
         let own = target.own_source();

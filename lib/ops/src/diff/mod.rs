@@ -61,6 +61,7 @@ pub async fn compare_clusters(
         ComparedCluster::read(clients.0, sections, include_internal),
         ComparedCluster::read(clients.1, sections, include_internal),
     );
+
     let mut report = Report::default();
     for (name, client) in [(names.0, clients.0), (names.1, clients.1)] {
         let of_cluster = |failure: Failure| Failure {
@@ -70,18 +71,16 @@ pub async fn compare_clusters(
         };
         report.failures.extend(outdated(client).map(of_cluster));
     }
+
     for ((section, left), (_, right)) in left.sections.into_iter().zip(right.sections) {
         let mut seen = Vec::new();
         for (name, objects) in [(names.0, left), (names.1, right)] {
             match objects {
                 Ok(content) => {
+                    let target = format!("{} of {name}", section.name());
                     report.failures.extend(content.gaps.iter().map(|gap| Failure {
-                        message: format!(
-                            "{} of {name} were not all compared: {}",
-                            section.name(),
-                            gap.message
-                        ),
-                        target: format!("{} of {name}", section.name()),
+                        message: format!("{target} were not all compared: {}", gap.message),
+                        target: target.clone(),
                         ..gap.clone()
                     }));
                     seen.push(content);
@@ -94,6 +93,7 @@ pub async fn compare_clusters(
                 }
             }
         }
+
         if let [left, right] = seen.as_mut_slice() {
             drop_unknown(&mut left.objects, right, clients.1, section).await;
             drop_unknown(&mut right.objects, left, clients.0, section).await;
@@ -130,6 +130,7 @@ fn compare(
         right: right_name.to_owned(),
         right_value,
     };
+
     let names: BTreeSet<&String> = left.keys().chain(right.keys()).collect();
     let mut rows = Vec::new();
     for name in names {
@@ -137,7 +138,8 @@ fn compare(
             (Some(ours), Some(theirs)) => {
                 let keys: BTreeSet<&String> = ours.keys().chain(theirs.keys()).collect();
                 for key in keys {
-                    let (our, their) = (ours.get(key), theirs.get(key));
+                    let our = ours.get(key);
+                    let their = theirs.get(key);
                     // Defaults may differ between versions, so a value is compared only if it is set in one of the
                     // clusters.
                     let is_set = [our, their].into_iter().flatten().any(|fact| fact.is_set);

@@ -73,7 +73,8 @@ impl Gaps {
 
     /// Returns the ids of the checks that lack data, and the failures, each with the checks that it affects.
     pub fn skipped(&self, checks: &[&Check]) -> (BTreeSet<CheckId>, Vec<Failure>) {
-        let (mut skipped, mut failures) = (BTreeSet::new(), Vec::new());
+        let mut skipped = BTreeSet::new();
+        let mut failures = Vec::new();
         for ((data, _), (failure, count)) in &self.0 {
             let affected =
                 checks.iter().filter(|check| check.rule.needs.iter().any(|need| data.contains(need)));
@@ -81,6 +82,7 @@ impl Gaps {
             if ids.is_empty() {
                 continue;
             }
+
             let more =
                 if *count > 1 { format!(" (and {} more like this)", count - 1) } else { String::new() };
             let message =

@@ -135,11 +135,15 @@ impl Reading {
             Ok(())
         };
         self.facts.topics = tokio::try_join!(nodes, client.list_topics())?.1;
+
         self.gaps.note_hidden(client, Listing::Topics, Data::Topics).await;
         self.facts.profile = client.node_versions(Route::Any).await?.profile();
-        if let Some(outdated) = unconfirmed::outdated(client).filter(|_| self.facts.silent_quorum.is_none()) {
+        if let Some(outdated) = unconfirmed::outdated(client)
+            && self.facts.silent_quorum.is_none()
+        {
             self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
         }
+
         let mut gaps: [Gaps; 6] = Default::default();
         let [of_moves, of_nodes, of_configs, of_transactions, of_groups, of_connectors] = &mut gaps;
         let facts = &mut self.facts;

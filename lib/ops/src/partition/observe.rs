@@ -24,12 +24,14 @@ pub async fn replicas(
     let partition = |topic_partition: &TopicPartition| {
         known.get(&*topic_partition.topic).and_then(|topic| topic.partition(topic_partition.partition))
     };
+
     let fenced: BTreeMap<NodeId, Option<bool>> = match client.describe_cluster().await {
         Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect(),
         Err(_) => BTreeMap::new(),
     };
     let listed = client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>();
     let live = &listed - silent;
+
     let mut by_broker: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
     for topic_partition in partitions {
         for node in partition(topic_partition).into_iter().flat_map(|partition| &partition.replicas) {
@@ -38,11 +40,13 @@ pub async fn replicas(
             }
         }
     }
+
     let brokers: Vec<NodeId> = by_broker.keys().copied().collect();
     let names: Vec<String> = topics.iter().map(|topic| topic.name.clone()).collect();
     let (ends, dirs) =
         tokio::join!(ends(client, by_broker), client.describe_log_dirs(&brokers, Some(&names)));
     let dirs = dirs_by_replica(dirs);
+
     let seen = |topic_partition: &TopicPartition| {
         let partition = partition(topic_partition)?;
         let observe = |node: &NodeId| {
@@ -51,6 +55,7 @@ pub async fn replicas(
             ReplicaRow { trouble: trouble.or(row.trouble), ..row }
         };
         let mut rows: Vec<ReplicaRow> = partition.replicas.iter().map(observe).collect();
+
         let end = rows.iter().find(|row| row.leader).and_then(|row| row.end_offset);
         for row in &mut rows {
             row.behind = end.zip(row.end_offset).map(|(end, own)| (end - own).max(0));
@@ -82,8 +87,9 @@ fn replica_row(
     let end = ends.get(&key);
     let dir = dirs.replicas.get(&key);
     let is_fenced = fenced.get(&node).copied().flatten();
-    let failed_dir = dirs.trouble.get(&node).filter(|_| dir.is_none()).cloned();
+    let failed_dir = if dir.is_none() { dirs.trouble.get(&node).cloned() } else { None };
     let error = end.and_then(|end| end.as_ref().err());
+
     ReplicaRow {
         broker: node.0,
         leader: partition.leader == Some(node),

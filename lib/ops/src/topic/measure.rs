@@ -105,7 +105,8 @@ impl ReplicaBytes {
     }
 
     fn from_dirs(dirs: LogDirs) -> (Self, Vec<(NodeId, kr_client::Error)>) {
-        let (mut bytes, mut failed) = (BTreeMap::new(), Vec::new());
+        let mut bytes = BTreeMap::new();
+        let mut failed = Vec::new();
         for (broker, dirs) in dirs {
             match dirs {
                 Ok(dirs) => {

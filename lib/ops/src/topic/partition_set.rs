@@ -37,10 +37,13 @@ impl PartitionSet {
         let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
         let missing = self.0.iter().filter(|range| *range.end() >= count);
         let numbers: Vec<String> = missing.map(|range| range.start().max(&count).to_string()).collect();
+        if numbers.is_empty() {
+            return None;
+        }
+
         let message = format!("topic \"{}\" has no partition {}", topic.name, numbers.join(", "));
-        let failure = Failure::new("UNKNOWN_TOPIC_OR_PARTITION", &topic.name, message)
-            .hint(format!("it has {}, counted from 0", counted(count, "partition")));
-        Some(failure).filter(|_| !numbers.is_empty())
+        let hint = format!("it has {}, counted from 0", counted(count, "partition"));
+        Some(Failure::new("UNKNOWN_TOPIC_OR_PARTITION", &topic.name, message).hint(hint))
     }
 }
 

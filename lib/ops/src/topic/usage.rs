@@ -104,6 +104,7 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
         with_timeout(client, last_writes(client, &partitions)),
         with_timeout(client, client.describe_producers(&all, None)),
     );
+
     let (readers, knows_all_groups) = groups;
     let groups = groups_by_topic(&readers);
     let now_ms = Timestamp::now().as_millisecond();
@@ -114,6 +115,7 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
             let known = known.collect::<Option<Vec<_>>>()?;
             Some(count_active(known.into_iter().flatten(), now_ms))
         });
+
         let usage = TopicUsage {
             records: ends.as_ref().and_then(|ends| ends.records(topic)),
             written: ends.as_ref().and_then(|ends| {

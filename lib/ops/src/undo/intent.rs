@@ -33,7 +33,9 @@ fn intent(entry: &JournalEntry, changes: Vec<Change>) -> Intent {
 
 /// Returns the intent to undo changes of a schema registry.
 pub fn of_registry(entry: &JournalEntry, changes: &[RegistryChange]) -> Intent {
-    let (mut registered, mut deleted, mut levels) = (Vec::new(), Vec::new(), Vec::new());
+    let mut registered = Vec::new();
+    let mut deleted = Vec::new();
+    let mut levels = Vec::new();
     for change in changes.iter().cloned() {
         match change {
             RegistryChange::Registered { subject, version, id } => {
@@ -50,6 +52,7 @@ pub fn of_registry(entry: &JournalEntry, changes: &[RegistryChange]) -> Intent {
             }
         }
     }
+
     let steps = [
         (!deleted.is_empty()).then_some(Change::DeleteSchemas(deleted)),
         (!registered.is_empty()).then_some(Change::RegisterSchemas(registered)),
@@ -117,20 +120,18 @@ pub async fn of_parts(
 
 fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
     let edit = |offset: &OffsetBefore| {
-        let (leader_epoch, metadata) =
-            (offset.leader_epoch.map(LeaderEpoch), offset.metadata.clone().unwrap_or_default());
+        let leader_epoch = offset.leader_epoch.map(LeaderEpoch);
+        let metadata = offset.metadata.clone().unwrap_or_default();
         let now = offset.after.map(|now| CommittedOffset {
             offset: Offset(now),
             leader_epoch: None,
             metadata: String::new(),
             lag: None,
         });
-        OffsetEdit::new(
-            topic_partition(offset),
-            now,
-            offset.before.map(|old| NewOffset { offset: Offset(old), leader_epoch, metadata }),
-        )
+        let old = offset.before.map(|old| NewOffset { offset: Offset(old), leader_epoch, metadata });
+        OffsetEdit::new(topic_partition(offset), now, old)
     };
+
     let group = |(group, offsets): (&str, &[OffsetBefore])| GroupOffsets {
         group: group.to_owned(),
         state: None,
@@ -138,10 +139,12 @@ fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
         offsets: offsets.iter().map(edit).collect(),
     };
     let groups = offsets_of(undo).into_iter().map(group).collect();
+
     let was_deleted = entry.begun.operations.iter().any(|name| name == Operation::GROUP_DELETE.name());
-    match was_deleted && plan.steps.iter().all(|step| step.is_as_left) {
-        true => Change::CreateGroups(groups),
-        false => Change::SetOffsets(groups),
+    if was_deleted && plan.steps.iter().all(|step| step.is_as_left) {
+        Change::CreateGroups(groups)
+    } else {
+        Change::SetOffsets(groups)
     }
 }
 

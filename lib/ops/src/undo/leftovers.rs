@@ -41,6 +41,7 @@ pub async fn read(
     if !parts.iter().any(|part| matches!(part, UndoData::Irreversible { .. })) {
         warn_of_unrecorded(entry, parts, observer);
     }
+
     for part in parts {
         match part {
             UndoData::CreateTopics { topics } => {
@@ -50,13 +51,15 @@ pub async fn read(
                 let secret =
                     |what: &String| not_restored(what, format!("{what}: Kafka does not reveal secrets"));
                 leftovers.permanent.extend(secrets.iter().map(secret));
+
                 let names: Vec<&str> = partitions.keys().map(String::as_str).collect();
                 let topics =
                     if names.is_empty() { BTreeMap::new() } else { existing_topics(client, &names).await? };
                 for (name, topic) in
                     topics.into_iter().filter(|(name, topic)| topic.partitions.len() > partitions[name])
                 {
-                    let (before, now) = (counted(partitions[&name], "partition"), topic.partitions.len());
+                    let before = counted(partitions[&name], "partition");
+                    let now = topic.partitions.len();
                     let message = format!(
                         "the {before} of topic \"{name}\": it keeps {now}, because Kafka cannot remove any"
                     );
