@@ -90,10 +90,12 @@ async fn key_changes(
             after.as_ref().map_or(ConfigEdit::unset(key), |value| ConfigEdit::set(key, value)),
         ))
     });
-    let (edits, mut found) = (edit::by_target(edits), BTreeMap::new());
+    let edits = edit::by_target(edits);
+    let mut found = BTreeMap::new();
     if edits.is_empty() {
         return Ok(found);
     }
+
     let targets: Vec<ConfigTarget> = edits.iter().map(|(target, _)| target.clone()).collect();
     for ((target, edits), (_, configs)) in edits.iter().zip(edit::describe(client, &targets).await?) {
         let configs = configs?;

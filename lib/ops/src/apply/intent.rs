@@ -72,8 +72,13 @@ fn grown(batches: &[Batch]) -> BTreeMap<String, (i32, usize)> {
 
 /// Returns the step of a batch whose changes contain all that the review needs.
 fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
-    let (mut acls, mut topics, mut increases, mut quotas) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let (mut set, mut deleted) = (Vec::new(), Vec::new());
+    let mut acls = Vec::new();
+    let mut topics = Vec::new();
+    let mut increases = Vec::new();
+    let mut quotas = Vec::new();
+    let mut set = Vec::new();
+    let mut deleted = Vec::new();
+
     for change in batch.changes.iter().cloned() {
         match change {
             Change::AddAcl(acl) | Change::RemoveAcl(acl) => acls.push(acl),
@@ -101,6 +106,7 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
             Change::SetConfig { .. } | Change::SetReplicas { .. } | Change::DeleteTopic { .. } => {}
         }
     }
+
     match batch.stage {
         Stage::CreateCredentials | Stage::ReplaceCredentials => change::Change::SetCredentials(set),
         Stage::DeleteCredentials => change::Change::DeleteCredentials(deleted),

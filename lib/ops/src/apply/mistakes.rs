@@ -16,7 +16,11 @@ pub fn impossible(plan: &ChangePlan) -> Vec<(Object, Failure)> {
 
 /// Returns a warning for a new object whose name Kafka accepts, but which was probably meant differently.
 pub fn unlikely_name(change: &Change) -> Option<String> {
-    let object = Some(change.object()).filter(|_| change.difference().action == Action::Create)?;
+    if change.difference().action != Action::Create {
+        return None;
+    }
+
+    let object = change.object();
     let user = match &object {
         Object::User(name) => Some(name.as_str()),
         Object::Quota(entity) => entity.0.get("user").and_then(Option::as_deref),

@@ -20,13 +20,11 @@ pub fn at(error: OpsError, origin: &Origin) -> OpsError {
 
 /// Converts the failures of objects. The first ones begin with the position at which the object is declared.
 pub fn located(failures: Vec<(Object, Failure)>, loaded: &Loaded) -> Vec<Failure> {
-    let locate = |(index, (object, failure)): (usize, (Object, Failure))| match loaded
-        .origins
-        .get(&object)
-        .filter(|_| index < POSITIONS_MAX)
-    {
-        Some(origin) => Failure { message: format!("{origin}: {}", failure.message), ..failure },
-        None => failure,
+    let locate = |(index, (object, failure)): (usize, (Object, Failure))| match loaded.origins.get(&object) {
+        Some(origin) if index < POSITIONS_MAX => {
+            Failure { message: format!("{origin}: {}", failure.message), ..failure }
+        }
+        _ => failure,
     };
     failures.into_iter().enumerate().map(locate).collect()
 }

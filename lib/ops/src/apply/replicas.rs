@@ -34,8 +34,6 @@ pub fn moves(changes: &[Change], plan_cluster: &PlanCluster) -> Result<Vec<Move>
 /// Returns the topic and its new replication factor, unless the change names the brokers.
 pub(super) fn factor(change: &Change) -> Option<(String, usize)> {
     let Change::SetReplicas { topic, after, .. } = change else { return None };
-    Some((
-        topic.clone(),
-        after.replication_factor.filter(|_| after.assignment.is_empty())?.unsigned_abs().into(),
-    ))
+    let factor = after.replication_factor?;
+    after.assignment.is_empty().then(|| (topic.clone(), factor.unsigned_abs().into()))
 }

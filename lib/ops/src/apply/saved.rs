@@ -109,29 +109,32 @@ impl SavedPlan {
                 format!("it was made for cluster {planned}, but this is {}", cluster_id.unwrap_or("unknown"));
             return Err(refused(why).hint("select the cluster for which it was made"));
         }
+
         let (cluster, failures) = read_to_compare(client, &touched(&self.changes), false).await;
         if !failures.is_empty() {
             return Ok((Vec::new(), failures));
         }
+
         let ids = topic_ids(client, &self.changes).await?;
-        let (mut due, mut outdated) = (Vec::new(), Vec::new());
+        let mut due = Vec::new();
+        let mut outdated = Vec::new();
         for change in &self.changes {
             let object = change.object();
             let is_other_topic = matches!(&object, Object::Topic(name)
                 if self.topic_ids.get(name).zip(ids.get(name)).is_some_and(|(then, now)| then != now));
-            match (
-                if is_other_topic { Status::Outdated } else { status(change, &cluster.content) },
-                change.difference().key,
-            ) {
+            let status = if is_other_topic { Status::Outdated } else { status(change, &cluster.content) };
+            match (status, change.difference().key) {
                 (Status::Due, _) => due.push(change.clone()),
                 (Status::Done, _) => {}
                 (Status::Outdated, Some(key)) => outdated.push(format!("{key} of {object}")),
                 (Status::Outdated, None) => outdated.push(object.to_string()),
             }
         }
+
         if outdated.is_empty() {
             return Ok((due, Vec::new()));
         }
+
         let more = match outdated.len().saturating_sub(OUTDATED_NAMED) {
             0 => String::new(),
             more => format!(" and {more} more"),
@@ -175,10 +178,12 @@ fn status(change: &Change, cluster: &Manifest) -> Status {
         (false, true) => Status::Done,
         (false, false) => Status::Outdated,
     };
+
     let topic = |name: &str| cluster.topics.as_ref()?.get(name);
     let has_acl = |acl| cluster.acls.as_ref().is_some_and(|acls| acls.contains(acl));
     let iterations =
         |user: &str, mechanism| *cluster.users.as_ref()?.get(user)?.credentials.get(mechanism)?;
+
     match change {
         Change::AddAcl(acl) => of(!has_acl(acl), true),
         Change::RemoveAcl(acl) => of(has_acl(acl), true),
