@@ -38,6 +38,7 @@ pub async fn find_changeable_groups(
     let mut standing = BTreeMap::new();
     let mut failures = Vec::new();
     let mut left = groups.to_vec();
+
     loop {
         let mut active: Vec<GroupDescription> = Vec::new();
         let (described, _) =
@@ -55,11 +56,13 @@ pub async fn find_changeable_groups(
                 Err(error) => failures.push(Failure::of(id, &error)),
             }
         }
+
         let waits = max_wait.is_some_and(|max_wait| began.elapsed() < max_wait);
         if active.is_empty() || !waits {
             failures.extend(active.iter().map(|group| refusal(group, verb, max_wait)));
             return (standing, failures);
         }
+
         left = active.into_iter().map(|group| group.id).collect();
         tokio::time::sleep(POLL_INTERVAL).await;
         client.options().deadline.extend(POLL_INTERVAL);

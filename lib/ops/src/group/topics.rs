@@ -58,12 +58,14 @@ pub async fn resolve(
     let mut names: Vec<&str> = choices.iter().map(|choice| choice.topic.as_str()).collect();
     names.sort_unstable();
     names.dedup();
+
     let mut failures = Vec::new();
     let known: BTreeMap<String, Vec<PartitionId>> =
         successes(client.describe_topics(&names).await?, &mut failures)
             .into_iter()
             .map(|(name, topic)| (name, topic.partitions.iter().map(|partition| partition.id).collect()))
             .collect();
+
     let mut partitions = BTreeSet::new();
     for choice in choices {
         let Some(existing) = known.get(&choice.topic) else { continue };

@@ -83,6 +83,7 @@ pub async fn plan(
         wanted.values().flat_map(|wanted| wanted.positions.keys().cloned()).collect();
     let logs = logs(client, &partitions).await;
     let mut failures: Vec<Failure> = logs.values().filter_map(|log| log.as_ref().err().cloned()).collect();
+
     let mut changes = Vec::new();
     for (group, wanted) in wanted {
         let RequestedPositions { standing, positions, offsets } = wanted;
@@ -109,10 +110,12 @@ pub async fn plan(
                 Err(reason) => failures.push(refused(&group, &topic_partition, &reason)),
             }
         }
+
         let ChangeableGroup { group_type, state } = standing;
         let copied = BTreeMap::new();
         changes.push(GroupChange { group, group_type, state, rows, before: offsets, copied });
     }
+
     changes.retain(|change| !change.rows.is_empty());
     add_times(client, &mut changes).await;
     (changes, failures)
@@ -127,9 +130,11 @@ fn refused(group: &str, partition: &TopicPartition, reason: &plan::ShiftError) -
 async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBounds {
     let all = |at: OffsetSpec| partitions.iter().map(|partition| (partition.clone(), at)).collect::<Vec<_>>();
     let isolation = IsolationLevel::ReadUncommitted;
-    let (earliest, latest) = (all(OffsetSpec::Earliest), all(OffsetSpec::Latest));
+    let earliest = all(OffsetSpec::Earliest);
+    let latest = all(OffsetSpec::Latest);
     let (mut starts, mut ends) =
         tokio::join!(client.offsets_now(&earliest, isolation), client.offsets_now(&latest, isolation));
+
     let offset = |partition: &TopicPartition, found: Option<Result<FoundOffset, Error>>| match found {
         Some(Ok(FoundOffset { offset: Some(offset), .. })) => Ok(offset.0),
         Some(Err(error)) => Err(Failure::of(partition.to_string(), &error)),

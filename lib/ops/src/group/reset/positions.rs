@@ -105,15 +105,19 @@ pub async fn requested_positions(
         tokio::join!(changes::offsets_of(client, &standing), topics::resolve(client, choices));
     let (named, more) = resolved?;
     failures.extend(more);
+
     // Positions are looked up once for all groups.
     let mut of_all = BTreeMap::new();
     if let Source::Position(target) = source {
-        let committed = offsets.values().flat_map(Offsets::keys).filter(|_| all_topics);
-        let (positions, more) =
-            positions_in(client, target, &committed.chain(&named).cloned().collect()).await;
+        let mut partitions = named;
+        if all_topics {
+            partitions.extend(offsets.values().flat_map(Offsets::keys).cloned());
+        }
+        let (positions, more) = positions_in(client, target, &partitions).await;
         failures.extend(more);
         of_all = positions;
     }
+
     let mut wanted = BTreeMap::new();
     for (group, offsets) in offsets {
         let Some(standing) = standing.get(&group).cloned() else { continue };
