@@ -72,10 +72,13 @@ fn topic((name, topic): (&String, &Topic)) -> Value {
         Value::Object(configs.iter().map(|(key, text)| (key.clone(), config_value(text))).collect())
     };
     let is_assigned = !topic.assignment.is_empty();
+    let partitions = if is_assigned { None } else { topic.partitions };
+    let replication_factor = if is_assigned { None } else { topic.replication_factor };
+
     Value::Object(mapping([
         ("name", Some(json!(name))),
-        ("partitions", topic.partitions.filter(|_| !is_assigned).map(Value::from)),
-        ("replication_factor", topic.replication_factor.filter(|_| !is_assigned).map(Value::from)),
+        ("partitions", partitions.map(Value::from)),
+        ("replication_factor", replication_factor.map(Value::from)),
         ("assign", is_assigned.then(|| json!(topic.assignment))),
         ("configs", topic.configs.as_ref().map(configs)),
     ]))

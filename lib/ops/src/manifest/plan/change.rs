@@ -186,6 +186,7 @@ impl Change {
                 (Some("assign"), Some(brokers(before)), Some(brokers(after)))
             }
         };
+
         let action = match (&before, &after) {
             _ if matches!(self, Self::SetConfig { .. }) => Action::Update,
             (None, _) => Action::Create,
@@ -202,8 +203,9 @@ impl fmt::Display for Change {
         write!(f, "{} {}", action.name(), self.object())?;
         match (key, self) {
             (Some(key), _) => {
-                let (before, after) = (before.as_deref(), after.as_deref());
-                write!(f, ": {key}: {} -> {}", before.unwrap_or("not set"), after.unwrap_or("not set"))
+                let before = before.as_deref().unwrap_or("not set");
+                let after = after.as_deref().unwrap_or("not set");
+                write!(f, ": {key}: {before} -> {after}")
             }
             (None, Self::CreateTopic { topic, .. }) => write!(f, ": {}", summary(topic)),
             (None, _) => Ok(()),

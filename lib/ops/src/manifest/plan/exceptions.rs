@@ -21,13 +21,20 @@ pub(super) fn check(wanted: &Manifest, actual: &Manifest, plan: &mut ChangePlan)
         let is_reserved = |selector: &Selector| {
             section == Section::Topics && selector.0.values().any(|pattern| is_reserved_topic(pattern))
         };
+
         for selector in included {
-            let why = match is_reserved(selector) {
-                true => Some("topics that begin with __ are never deleted"),
-                false => flaw(section, selector).filter(|_| !matches_any(selector)),
+            let why = if is_reserved(selector) {
+                "topics that begin with __ are never deleted"
+            } else if let Some(flaw) = flaw(section, selector)
+                && !matches_any(selector)
+            {
+                flaw
+            } else {
+                continue;
             };
-            plan.scope_warnings.extend(why.map(|why| format!("the scope {selector} prunes nothing: {why}")));
+            plan.scope_warnings.push(format!("the scope {selector} prunes nothing: {why}"));
         }
+
         for selector in wanted.scope.excepted.get(&section).into_iter().flatten() {
             // `kr export` writes these for applications that may start later.
             let is_standard =
@@ -50,6 +57,7 @@ fn check_exception(
     if is_used && !selector.0.values().any(|pattern| pattern.contains(".*")) {
         return;
     }
+
     let readings: Vec<(&str, Readings)> =
         selector.0.iter().map(|(field, pattern)| (*field, Readings::of(pattern))).collect();
     let covers = |object: &Object| {
@@ -62,16 +70,17 @@ fn check_exception(
             && change.object().section() == section
             && (flaw.is_some() && !is_used || covers(&change.object()))
     };
+
     if is_used {
-        let near = plan.changes.iter().chain(&plan.unpruned).find(|change| is_meant(change));
-        plan.scope_warnings.extend(near.map(|change| {
-            format!(
+        if let Some(change) = plan.changes.iter().chain(&plan.unpruned).find(|change| is_meant(change)) {
+            plan.scope_warnings.push(format!(
                 "the exception {selector} does not protect {}: it is not a regular expression",
                 change.object()
-            )
-        }));
+            ));
+        }
         return;
     }
+
     let mut problem = format!("the exception {selector} matches none of the {}", section.name());
     problem.extend(flaw.map(|flaw| format!(": {flaw}")));
     let refused = plan.changes.extract_if(.., |change| is_meant(change));

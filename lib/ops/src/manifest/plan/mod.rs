@@ -74,6 +74,7 @@ pub struct Impossible {
 pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions) -> ChangePlan {
     let mut planner = Planner { plan: ChangePlan::default(), scope: &wanted.scope, options };
     let actual = &cluster.content;
+
     if let (Some(wanted), Some(actual)) = (&wanted.topics, &actual.topics) {
         planner.topics(wanted, actual, &cluster.hidden_topics);
     }
@@ -86,6 +87,7 @@ pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions) -> 
     if let (Some(wanted), Some(actual)) = (&wanted.users, &actual.users) {
         planner.users(wanted, actual);
     }
+
     exceptions::check(wanted, actual, &mut planner.plan);
     planner.plan.changes.sort_by_key(Change::rank);
     planner.plan
@@ -161,8 +163,10 @@ impl Planner<'_> {
                 self.plan.changes.push(change);
             }
         }
+
         if !actual.has_replicas_of(wanted) {
-            let (before, after) = (actual.clone(), wanted.clone());
+            let before = actual.clone();
+            let after = wanted.clone();
             self.plan.changes.push(Change::SetReplicas { topic: name.to_owned(), before, after });
         }
     }
@@ -173,8 +177,11 @@ impl Planner<'_> {
         let keys: BTreeSet<&String> =
             wanted.keys().chain(actual.keys().filter(|key| !is_throttle(key))).collect();
         for key in keys {
-            let (before, after) = (actual.get(key).cloned(), wanted.get(key).cloned());
-            if !matches!((&before, &after), (Some(before), Some(after)) if is_same_value(before, after)) {
+            let before = actual.get(key).cloned();
+            let after = wanted.get(key).cloned();
+            let is_unchanged =
+                matches!((&before, &after), (Some(before), Some(after)) if is_same_value(before, after));
+            if !is_unchanged {
                 self.plan.changes.push(Change::SetConfig {
                     topic: name.to_owned(),
                     key: key.clone(),
@@ -196,10 +203,12 @@ impl Planner<'_> {
         actual: &BTreeMap<QuotaEntity, QuotaValues>,
     ) {
         for entity in wanted.keys().chain(actual.keys()).collect::<BTreeSet<_>>() {
-            let (wanted, actual) = (wanted.get(entity), actual.get(entity));
+            let wanted = wanted.get(entity);
+            let actual = actual.get(entity);
             for key in wanted.into_iter().chain(actual).flat_map(BTreeMap::keys).collect::<BTreeSet<_>>() {
                 let value = |values: Option<&QuotaValues>| values?.get(key).copied();
-                let (before, after) = (value(actual), value(wanted));
+                let before = value(actual);
+                let after = value(wanted);
                 let change = Change::SetQuota { entity: entity.clone(), key: key.clone(), before, after };
                 if wanted.is_none() {
                     self.prune(change);
@@ -225,13 +234,18 @@ impl Planner<'_> {
                     });
                 }
             }
-            self.plan.uncompared_passwords +=
-                usize::from(user.password.is_some() && self.plan.changes.len() == planned);
+
+            let is_unchanged = self.plan.changes.len() == planned;
+            if user.password.is_some() && is_unchanged {
+                self.plan.uncompared_passwords += 1;
+            }
         }
+
         for (name, user) in actual {
             for (mechanism, count) in &user.credentials {
                 if !wanted.get(name).is_some_and(|user| user.credentials.contains_key(mechanism)) {
-                    let (mechanism, iterations) = (*mechanism, count.unwrap_or(DEFAULT_ITERATIONS));
+                    let mechanism = *mechanism;
+                    let iterations = count.unwrap_or(DEFAULT_ITERATIONS);
                     self.prune(Change::DeleteCredential { user: name.clone(), mechanism, iterations });
                 }
             }

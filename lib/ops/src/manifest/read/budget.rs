@@ -54,7 +54,8 @@ pub(super) struct Budget {
 impl Budget {
     /// Adds an amount. Returns the message of an error if the sum exceeds the limit.
     pub(super) fn spend(&mut self, limit: Limit, amount: usize) -> Result<(), String> {
-        let (used, (maximum, unit)) = (&mut self.used[limit as usize], limit.maximum());
+        let (maximum, unit) = limit.maximum();
+        let used = &mut self.used[limit as usize];
         *used = used.saturating_add(amount);
         if *used <= maximum {
             return Ok(());

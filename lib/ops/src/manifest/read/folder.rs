@@ -30,18 +30,23 @@ pub struct Folder {
 impl Folder {
     /// Lists a folder.
     pub fn read(root: &Path) -> io::Result<Self> {
-        let (mut files, mut missing) = (Vec::new(), Vec::new());
-        let (mut folders, mut count) = (vec![(root.to_owned(), 0)], 0);
+        let mut files = Vec::new();
+        let mut missing = Vec::new();
+        let mut folders = vec![(root.to_owned(), 0)];
+        let mut count = 0;
+
         while let Some((folder, depth)) = folders.pop() {
             if depth > DEPTH_MAX {
                 return Err(io::Error::other(format!("{} is nested too deeply", folder.display())));
             }
+
             let count_before = count;
             for entry in fs::read_dir(&folder)? {
                 count += 1;
                 if count > ENTRIES_MAX {
                     return Err(io::Error::other(format!("the folder has more than {ENTRIES_MAX} entries")));
                 }
+
                 let entry = entry?;
                 let path = entry.path();
                 if entry.file_name().to_string_lossy().starts_with('.') {
@@ -56,11 +61,13 @@ impl Folder {
                     missing.push((path, "the template is not rendered", "render it, or move it elsewhere"));
                 }
             }
+
             // Git leaves an empty folder for a submodule that is not checked out.
             if count == count_before && depth > 0 {
                 missing.push((folder, "the folder is empty", "restore its files, or remove the folder"));
             }
         }
+
         files.sort();
         missing.sort_by_key(|(path, ..)| path.clone());
         let error = |(path, message, hint): (PathBuf, &str, &str)| {

@@ -69,7 +69,8 @@ pub fn read(sources: Vec<Source>) -> Result<Loaded, Vec<FileError>> {
 }
 
 fn read_source(collector: &mut Collector, source: &Arc<Source>) {
-    let (file, earlier) = (Origin::of(source, None), collector.errors.len());
+    let file = Origin::of(source, None);
+    let errors_before = collector.errors.len();
     if is_truncated(&source.text) {
         let hint =
             format!("export it again; if you have removed its end on purpose, add the line `{LAST_LINE}`");
@@ -80,6 +81,7 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
         }
         collector.loaded.truncated.push(error);
     }
+
     let documents = match document::yaml_values(&source.text) {
         Ok(documents) => documents,
         Err(error) => {
@@ -87,12 +89,14 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
             return collector.errors.push(foreign.unwrap_or_else(|| syntax_error(source, &error)));
         }
     };
+
     if let Err(error) = collector
         .spend(Limit::AliasBytes, budget::alias_bytes(&source.text, &documents), &file)
         .and_then(|()| collector.spend(Limit::Values, documents.iter().map(budget::values).sum(), &file))
     {
         return collector.errors.push(error);
     }
+
     let blank_sections = collector.blank_sections.len();
     for (index, value) in documents.iter().enumerate() {
         if collector.budget.is_exceeded {
@@ -102,14 +106,16 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
         collector.note_mistake(result);
         collector.loaded.manifest.scope.extend(std::mem::take(&mut collector.scope));
     }
+
     if documents.iter().all(is_blank) {
         collector.blank_sections.truncate(blank_sections);
         collector.loaded.incomplete.push(file.error("the file is empty").hint(EMPTY_HINT));
     }
-    if collector.errors.len() > earlier
+
+    if collector.errors.len() > errors_before
         && let Some(foreign) = other_tools::recognize(&file, &source.text, &documents)
     {
-        collector.errors.truncate(earlier);
+        collector.errors.truncate(errors_before);
         collector.errors.push(foreign);
     }
 }
@@ -128,18 +134,24 @@ fn is_blank(document: &Value) -> bool {
 
 /// Rewrites the pairs of `\u` escapes with which JSON writes a character beyond U+FFFF. YAML has one escape for it.
 fn with_yaml_escapes(source: Source) -> Source {
+    const UNIT_LENGTH: usize = r"\uXXXX".len();
+
     let has_pairs = source.text.contains("\\ud") || source.text.contains("\\uD");
     if !has_pairs || serde_json::from_str::<IgnoredAny>(&source.text).is_err() {
         return source;
     }
-    let (mut text, mut rest) = (String::new(), source.text.as_str());
+
+    let mut text = String::new();
+    let mut rest = source.text.as_str();
     while let Some(at) = rest.find('\\') {
-        let unit =
-            |start: usize| u16::from_str_radix(rest.get(start..start + 6)?.strip_prefix("\\u")?, 16).ok();
-        let decoded =
-            unit(at).zip(unit(at + 6)).and_then(|(high, low)| char::decode_utf16([high, low]).next()?.ok());
+        let unit = |start: usize| {
+            u16::from_str_radix(rest.get(start..start + UNIT_LENGTH)?.strip_prefix("\\u")?, 16).ok()
+        };
+        let decoded = unit(at)
+            .zip(unit(at + UNIT_LENGTH))
+            .and_then(|(high, low)| char::decode_utf16([high, low]).next()?.ok());
         let (escape, length) = match decoded.filter(|c| c.len_utf16() == 2) {
-            Some(c) => (format!("\\U{:08x}", u32::from(c)), 12),
+            Some(c) => (format!("\\U{:08x}", u32::from(c)), 2 * UNIT_LENGTH),
             None => (rest[at..at + 2].to_owned(), 2),
         };
         text.extend([&rest[..at], escape.as_str()]);
@@ -169,14 +181,17 @@ fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> 
     // Keys that begin with `x-` hold anchors, as in Compose files.
     document.allow_also(&KEYS, |key| key.starts_with("x-") || key == "$schema")?;
     collector.scope = document.optional("scope", scope::scope)?.unwrap_or_default();
+
     let patterns =
         collector.scope.included.values().chain(collector.scope.excepted.values()).map(Vec::len).sum();
     collector.spend(Limit::Patterns, patterns, &document.origin.key("scope"))?;
+
     for section in Section::ALL {
         if document.value.get(section.name()).is_some_and(Value::is_null) {
             collector.blank_sections.push((section, document.origin.key(section.name())));
         }
     }
+
     if let Some(list) = document.get("topics") {
         collector.loaded.manifest.topics.get_or_insert_default();
         collector.each(&list, sections::topic);

@@ -106,6 +106,7 @@ pub(super) fn acls(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     entry.allow(&[&["principal", "allow", "deny", "pattern", "host"][..], &resource_keys].concat())?;
     entry.refuse_empty_values()?;
     let principals = entry.require("principal")?.one_or_more(principal)?;
+
     let mut rules: Vec<(Permission, AclOperation)> = Vec::new();
     for permission in [Permission::Allow, Permission::Deny] {
         let operations = entry.optional(permission.name(), |list| list.one_or_more(Field::parse))?;
@@ -116,12 +117,14 @@ pub(super) fn acls(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
             .error("allow or deny is missing")
             .hint("list the operations: allow: [read, describe]"));
     }
+
     let resources = resources(entry)?;
     if resources.is_empty() {
         return Err(entry
             .error("the resource is missing")
             .hint(format!("add one of {}", resource_keys.join(", "))));
     }
+
     let hosts = entry.optional("host", |hosts| hosts.one_or_more(Field::name))?;
     let hosts = hosts.unwrap_or_else(|| vec!["*".to_owned()]);
     for (principal, host) in principals.iter().flat_map(|name| hosts.iter().map(move |host| (name, host))) {
@@ -184,6 +187,7 @@ pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> 
     let is_quota: fn(&str) -> bool = |key| key.ends_with("rate") || key.ends_with("percentage");
     entry.allow_also(&known, |key| key.ends_with("_rate"))?;
     entry.refuse_empty_values()?;
+
     let mut entity = QuotaEntity::default();
     for (name_key, default_key, kind) in ENTITY_KEYS {
         match (entry.optional(name_key, Field::text)?, entry.optional(default_key, Field::flag)?) {
@@ -198,6 +202,7 @@ pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> 
     if entity.0.is_empty() || is_ip && entity.0.len() > 1 {
         return Err(entry.error("a quota needs either user and client_id, one of them, or ip"));
     }
+
     let mut values = QuotaValues::new();
     for (key, field) in entry.entries()?.into_iter().filter(|(key, _)| is_quota(key)) {
         let key = key.replace('-', "_");
@@ -208,6 +213,7 @@ pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> 
         let value = quota_value(&key, &field)?;
         values.insert(key, value);
     }
+
     if values.is_empty() {
         return Err(entry.error("the entry has no quota").hint("add one, such as producer_byte_rate: 10MiB"));
     }

@@ -48,7 +48,8 @@ fn leave_alone(collector: &mut Collector, section: Section, name: &str) {
 
 pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
     let unmanaged = begin(collector, resource)?;
-    let (mut name, mut topic) = (None, Topic { configs: Some([].into()), ..Topic::default() });
+    let mut name = None;
+    let mut topic = Topic { configs: Some([].into()), ..Topic::default() };
     if let Some(spec) = resource.get("spec") {
         spec.allow(&["topicName", "partitions", "replicas", "config"])?;
         name = spec.get("topicName");
@@ -56,8 +57,9 @@ pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<(
         topic.replication_factor = spec.optional("replicas", replica_count)?;
         topic.configs = spec.optional("config", configs)?.or(topic.configs);
     }
-    let name = name.map_or_else(|| resource.require("metadata")?.require("name"), Ok)?;
-    let (field, name) = (&name, topic_name(&name)?);
+
+    let field = name.map_or_else(|| resource.require("metadata")?.require("name"), Ok)?;
+    let name = topic_name(&field)?;
     let former = resource.text_at(&["status", "topicName"]).filter(|former| *former != name);
     match (unmanaged, former) {
         (Some(reason), _) => {
@@ -89,6 +91,7 @@ pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()
         collector.loaded.skipped.push(resource.error(format!("user \"{name}\" is left alone: {reason}")));
         return Ok(());
     }
+
     let Some(spec) = resource.get("spec") else { return Ok(()) };
     spec.allow(&["authentication", "authorization", "quotas", "template"])?;
     if let Some(authentication) = spec.get("authentication") {
@@ -105,6 +108,7 @@ pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()
             other => return Err(kind.error(format!("`{other}` is not scram-sha-512, tls or tls-external"))),
         }
     }
+
     if let Some(authorization) = spec.get("authorization") {
         authorization.allow(&["type", "acls"])?;
         collector.loaded.manifest.acls.get_or_insert_default();
@@ -112,6 +116,7 @@ pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()
             collector.each(&rules, |collector, rule| acls(collector, rule, &name));
         }
     }
+
     let Some(quotas) = spec.get("quotas") else { return Ok(()) };
     quotas.allow(&QUOTAS.map(|(field, _)| field))?;
     let mut values = QuotaValues::new();
@@ -128,6 +133,7 @@ pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()
 
 fn acls(collector: &mut Collector, rule: &Field<'_>, user: &str) -> Parsed<()> {
     rule.allow(&["resource", "operations", "operation", "type", "host"])?;
+
     let resource = rule.require("resource")?;
     resource.allow(&["type", "name", "patternType"])?;
     let resource_type: ResourceType = resource.require("type")?.parse()?;
@@ -135,11 +141,13 @@ fn acls(collector: &mut Collector, rule: &Field<'_>, user: &str) -> Parsed<()> {
         ResourceType::Cluster => (CLUSTER_NAME.to_owned(), None),
         _ => (resource.require("name")?.name()?, resource.optional("patternType", pattern_type)?),
     };
+
     if let (Some(single), Some(_)) = (rule.get("operation"), rule.get("operations")) {
         return Err(single.error("use either operation or operations"));
     }
     let operations = rule.get("operations").map_or_else(|| rule.require("operation"), Ok);
     let operations = operations.map_err(|_| rule.error("operations is missing"))?;
+
     for operation in operations.one_or_more(Field::parse::<AclOperation>)? {
         let acl = Acl {
             resource_type,
