@@ -33,13 +33,16 @@ pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec
     };
     let moving: Option<BTreeSet<String>> =
         under_way.map(|under_way| under_way.keys().map(|name| name.topic.to_string()).collect());
+
     let brokers = client.describe_cluster().await?.brokers;
     let live = brokers.iter().filter(|broker| broker.is_fenced != Some(true)).map(|broker| broker.id);
     let live: Vec<NodeId> = live.collect();
     let mut targets = vec![ConfigTarget::BrokerDefault];
     targets.extend(live.iter().copied().map(ConfigTarget::Broker));
     targets.extend(client.list_topics().await?.into_iter().map(|topic| ConfigTarget::Topic(topic.name)));
-    let (mut found, mut failures) = (Vec::new(), Vec::new());
+
+    let mut found = Vec::new();
+    let mut failures = Vec::new();
     let detail = ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() };
     let described = client.describe_all_configs(&targets, detail).await?;
     for (target, entries) in successes(described, &mut failures) {
@@ -50,6 +53,7 @@ pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec
         };
         found.extend(throttles(&target, entries, is_stale));
     }
+
     report_stale_directory_rates(client, &live, &mut found).await;
     Ok((found, failures))
 }

@@ -14,15 +14,18 @@ pub async fn predict_failures(
     under_way: &BTreeMap<TopicPartition, Reassignment>,
 ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, OpsError> {
     const UNCLEAN: &[&str] = &["unclean.leader.election.enable"];
+
     let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
     names.dedup();
     let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
+
     let is_orphan = |(name, moving): &(&TopicPartition, &Reassignment)| {
         let partition =
             topics.get(&*name.topic).and_then(|topic| topic.as_ref().ok()?.partition(name.partition));
         partition.is_some_and(|partition| partition.isr.iter().all(|id| moving.adding.contains(id)))
     };
     let orphans: Vec<&TopicPartition> = under_way.iter().filter(is_orphan).map(|(name, _)| name).collect();
+
     let targets: BTreeSet<ConfigTarget> =
         orphans.iter().map(|name| ConfigTarget::Topic(name.topic.to_string())).collect();
     let configs = config_values(client, targets.into_iter(), UNCLEAN).await;
@@ -32,6 +35,7 @@ pub async fn predict_failures(
             .and_then(|values| values.get(UNCLEAN[0]))
             .is_some_and(|value| value == "false")
     };
+
     let refusal = |name: &TopicPartition| {
         let reason = "only its new replicas are in sync, and the topic allows no unclean election";
         let error =

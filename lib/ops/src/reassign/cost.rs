@@ -47,7 +47,8 @@ impl CostSummary {
     /// Returns a line per broker with the incoming and outgoing data.
     pub fn lines(&self) -> impl Iterator<Item = String> {
         self.brokers.iter().map(|cost| {
-            let (incoming, outgoing) = (human_bytes(cost.incoming), human_bytes(cost.outgoing));
+            let incoming = human_bytes(cost.incoming);
+            let outgoing = human_bytes(cost.outgoing);
             format!("broker {}: {incoming} in, {outgoing} out", cost.broker)
         })
     }

@@ -19,18 +19,22 @@ pub async fn most_complete_first(client: &Client, topics: &[Topic], offline: &[T
     let silent = BTreeSet::new();
     let (logs, reassignments) =
         tokio::join!(observe::replicas(client, topics, offline, &silent), client.reassignments_of(topics));
+
     let all =
         topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
     let moves = all.filter_map(|(topic, partition)| {
         let name = TopicPartition::new(topic.name.as_str(), partition.id);
-        let (logs, from) = (logs.get(&name)?, reassignments.target(&topic.name, partition));
+        let logs = logs.get(&name)?;
+        let from = reassignments.target(&topic.name, partition);
         let best = most_complete(logs)?;
+
         // The controller rejects a list with a broker that is no longer registered.
         let is_gone = |id: i32| {
             best.fenced.is_some() && logs.iter().any(|log| log.broker == id && log.fenced.is_none())
         };
         let others = from.iter().copied().filter(|id| id.0 != best.broker && !is_gone(id.0));
         let to = [NodeId(best.broker)].into_iter().chain(others).collect();
+
         let is_picked =
             predict_result(Election::Unclean, partition) == ExpectedResult::Elects(Some(best.broker));
         (!is_picked).then_some(Move { partition: name, from, to, bytes: Some(0) })
@@ -47,35 +51,44 @@ pub fn demote(
 ) -> Report<(Move, Option<NodeId>)> {
     let all =
         || topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
-    let (mut led, mut report) = (BTreeMap::<NodeId, usize>::new(), Report::default());
-    all()
-        .filter_map(|(_, partition)| partition.leader)
-        .for_each(|leader| *led.entry(leader).or_default() += 1);
-    for (topic, at) in
-        all().filter(|(_, at)| at.leader.iter().chain(at.replicas.first()).any(|id| brokers.contains(id)))
-    {
-        let name = TopicPartition::new(topic.name.as_str(), at.id);
-        let candidates =
-            at.isr.iter().copied().filter(|id| !brokers.contains(id) && !at.offline.contains(id));
-        let next = candidates.min_by_key(|id| {
-            (at.leader != Some(*id), at.replicas.first() != Some(id), led.get(id).copied(), *id)
-        });
-        let is_moving = reassignments.of(&topic.name, at.id).is_some();
-        let Some(next) = next.filter(|_| !is_moving) else {
-            let reason = if is_moving { "it is being reassigned" } else { "no other replica is in sync" };
-            report.failures.push(Failure::new(
-                "NOT_DEMOTED",
-                name.to_string(),
-                format!("{name} keeps its leader: {reason}"),
-            ));
+    let mut led = BTreeMap::<NodeId, usize>::new();
+    for leader in all().filter_map(|(_, partition)| partition.leader) {
+        *led.entry(leader).or_default() += 1;
+    }
+
+    let mut report = Report::default();
+    for (topic, partition) in all() {
+        let preferred = partition.replicas.first();
+        let is_affected = partition.leader.iter().chain(preferred).any(|id| brokers.contains(id));
+        if !is_affected {
             continue;
+        }
+
+        let name = TopicPartition::new(topic.name.as_str(), partition.id);
+        let candidates = partition
+            .isr
+            .iter()
+            .copied()
+            .filter(|id| !brokers.contains(id) && !partition.offline.contains(id));
+        let next = candidates.min_by_key(|id| {
+            (partition.leader != Some(*id), preferred != Some(id), led.get(id).copied(), *id)
+        });
+        let is_moving = reassignments.of(&topic.name, partition.id).is_some();
+        let next = match next {
+            Some(next) if !is_moving => next,
+            _ => {
+                let reason = if is_moving { "it is being reassigned" } else { "no other replica is in sync" };
+                let message = format!("{name} keeps its leader: {reason}");
+                report.failures.push(Failure::new("NOT_DEMOTED", name.to_string(), message));
+                continue;
+            }
         };
-        *led.entry(next).or_default() += usize::from(at.leader != Some(next));
-        let mut to = at.replicas.clone();
+
+        *led.entry(next).or_default() += usize::from(partition.leader != Some(next));
+        let mut to = partition.replicas.clone();
         to.sort_by_key(|id| (*id != next, brokers.contains(id)));
-        report
-            .items
-            .push((Move { partition: name, from: at.replicas.clone(), to, bytes: Some(0) }, at.leader));
+        let reorder = Move { partition: name, from: partition.replicas.clone(), to, bytes: Some(0) };
+        report.items.push((reorder, partition.leader));
     }
     report
 }

@@ -119,10 +119,12 @@ pub(crate) fn to_factors(
     topics: impl Iterator<Item = (String, usize)>,
     plan_cluster: &PlanCluster,
 ) -> Result<Vec<Move>, OpsError> {
-    let (mut by_factor, mut moves) = (BTreeMap::<usize, BTreeSet<String>>::new(), Vec::new());
+    let mut by_factor = BTreeMap::<usize, BTreeSet<String>>::new();
     for (topic, factor) in topics {
         by_factor.entry(factor).or_default().insert(topic);
     }
+
+    let mut moves = Vec::new();
     for (factor, topics) in by_factor {
         let more = replication(plan_cluster, &topics, factor, BalanceMeasure::Count);
         moves.extend(

@@ -112,10 +112,12 @@ pub async fn set(
     for broker in limits.brokers.keys().filter(|broker| !live.contains(broker)) {
         observer.note(format!("broker {broker} does not answer, so it is not throttled"));
     }
+
     let brokers = || limits.brokers.iter().filter(|(broker, _)| live.contains(broker));
     let topics = limits.topics.keys().map(|topic| ConfigTarget::Topic(topic.clone()));
     let targets = brokers().map(|(broker, _)| ConfigTarget::Broker(*broker)).chain(topics);
     let mut described = describe(client, targets.collect()).await.into_iter();
+
     let mut resources = Vec::new();
     for ((broker, rates), (target, entries)) in brokers().zip(described.by_ref()) {
         let after: BTreeMap<_, _> =
@@ -127,6 +129,7 @@ pub async fn set(
             Err(why) => observer.warn(format!("broker {broker} is not throttled: {why}")),
         }
     }
+
     for (ours, (target, entries)) in limits.topics.values().zip(described) {
         let entries = entries.map_err(|why| OpsError::failed(format!("cannot throttle {target}: {why}")))?;
         let before = overrides(&target, &entries, REPLICAS);
@@ -137,8 +140,9 @@ pub async fn set(
         let after: BTreeMap<_, _> = after.collect();
         resources.push(resource(&target, before, after));
     }
-    let (stored, shared) =
-        (by_target(read_stored_throttles(store)), used_by_others(client, &limits.topics).await);
+
+    let stored = by_target(read_stored_throttles(store));
+    let shared = used_by_others(client, &limits.topics).await;
     for resource in &mut resources {
         if shared.contains(&target(resource)) {
             keep_lower_rates(resource, observer);
@@ -147,6 +151,7 @@ pub async fn set(
             keep_original_values(resource, earlier);
         }
     }
+
     store_previous_values(store, &resources)?;
     apply(client, &resources, observer, |resource| &resource.after).await;
     Ok(resources)
@@ -157,20 +162,16 @@ async fn used_by_others(client: &Client, own: &BTreeMap<String, [String; 2]>) ->
     let under_way = client.list_reassignments(None).await.unwrap_or_default();
     let topics: BTreeSet<_> =
         under_way.keys().map(|name| ConfigTarget::Topic(name.topic.to_string())).collect();
-    let (lists, mut used) =
-        (config_values(client, topics.into_iter(), &[REPLICAS[1]]).await, BTreeSet::new());
+    let lists = config_values(client, topics.into_iter(), &[REPLICAS[1]]).await;
+
+    let mut used = BTreeSet::new();
     for (name, moving) in under_way {
         let prefix = format!("{}:", name.partition);
         let has = |list: &String| list_items(list).any(|entry| entry == "*" || entry.starts_with(&prefix));
         let is_own = own.get(&*name.topic).is_some_and(|[_, followers]| has(followers));
         if !is_own && lists.get(&*name.topic).is_some_and(|values| values.values().any(has)) {
-            used.extend(
-                moving
-                    .replicas
-                    .into_iter()
-                    .map(ConfigTarget::Broker)
-                    .chain([ConfigTarget::Topic(name.topic.to_string())]),
-            );
+            used.extend(moving.replicas.into_iter().map(ConfigTarget::Broker));
+            used.insert(ConfigTarget::Topic(name.topic.to_string()));
         }
     }
     used
@@ -206,7 +207,8 @@ fn by_target(resources: Vec<ConfigsBefore>) -> BTreeMap<ConfigTarget, ConfigsBef
 /// Uses the original values stored by an interrupted run, if the current value is the throttle that it set.
 fn keep_original_values(resource: &mut ConfigsBefore, earlier: &ConfigsBefore) {
     for (key, value) in &mut resource.before {
-        if let Some(before) = earlier.before.get(key).filter(|_| earlier.after.get(key) == Some(value)) {
+        let is_set_by_earlier_run = earlier.after.get(key) == Some(value);
+        if is_set_by_earlier_run && let Some(before) = earlier.before.get(key) {
             value.clone_from(before);
         }
     }
@@ -219,8 +221,8 @@ pub async fn restore(
     store: Option<&Path>,
     observer: &mut dyn Observer,
 ) -> Vec<String> {
-    let (stored, shared) =
-        (by_target(read_stored_throttles(store)), used_by_others(client, &BTreeMap::new()).await);
+    let stored = by_target(read_stored_throttles(store));
+    let shared = used_by_others(client, &BTreeMap::new()).await;
     let (kept, resources): (Vec<_>, Vec<_>) =
         resources.iter().cloned().partition(|resource| shared.contains(&target(resource)));
     if !kept.is_empty() {
@@ -228,6 +230,7 @@ pub async fn restore(
             "another reassignment still needs the throttle; afterwards, see `kr throttle list`".to_owned(),
         );
     }
+
     let mut due = Vec::new();
     let described = describe(client, resources.iter().map(target).collect()).await;
     for (resource, (target, entries)) in resources.iter().zip(described) {
@@ -248,6 +251,7 @@ pub async fn restore(
             Err(why) => observer.warn(format!("cannot check the throttle of {target}: {why}")),
         }
     }
+
     let mut left = apply(client, &due, observer, |resource| &resource.before).await;
     let looked_at: BTreeSet<String> = due.iter().map(|resource| target(resource).to_string()).collect();
     let unseen = resources.iter().map(|resource| target(resource).to_string());

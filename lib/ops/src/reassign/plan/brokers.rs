@@ -20,10 +20,12 @@ pub fn drain(
 ) -> Result<Vec<Move>, PlanError> {
     plan_cluster.check(from)?;
     plan_cluster.check(to)?;
+
     let mut among = plan_cluster.receivers();
     among.retain(|node| !from.contains(node) && (to.is_empty() || to.contains(node)));
     let mut load = Load::of_cluster(plan_cluster, weigh);
     let mut wanted = BTreeMap::new();
+
     for (name, partition) in heaviest_first(plan_cluster, only, &load) {
         let mut replicas = partition.replicas.clone();
         for index in 0..replicas.len() {
@@ -31,6 +33,7 @@ pub fn drain(
             if !from.contains(&old) {
                 continue;
             }
+
             // The old replica will be removed, so its rack can be used again.
             let stay: Vec<NodeId> = replicas.iter().copied().filter(|node| !from.contains(node)).collect();
             let new = plan_cluster.best(&stay, &among, &load).ok_or_else(|| PlanError::TooFew {
@@ -89,16 +92,20 @@ fn even_out(
         .into_iter()
         .map(|(name, partition)| (name.clone(), partition.replicas.clone()))
         .collect();
+
     // Very small partitions are not moved, because this would hardly change the balance.
     let weights = || plan_cluster.partitions.values().map(|partition| load.weight(partition));
-    let small = weights().sum::<u64>() / u64::try_from(weights().count().max(1)).unwrap_or(u64::MAX) / 10;
+    let mean_weight = weights().sum::<u64>() / u64::try_from(weights().count().max(1)).unwrap_or(u64::MAX);
+    let min_weight = mean_weight / 10;
     let mut order = heaviest_first(plan_cluster, only, &load);
-    order.retain(|(_, partition)| load.weight(partition) >= small);
+    order.retain(|(_, partition)| load.weight(partition) >= min_weight);
     let mut candidates =
         Candidates { plan_cluster, is_moved: vec![false; order.len()], order, skipped: BTreeMap::new() };
+
     let members: BTreeSet<NodeId> = givers.union(takers).copied().collect();
     let sum: u64 = members.iter().map(|node| load.of(*node)).sum();
     let mean = sum / u64::try_from(members.len().max(1)).unwrap_or(u64::MAX);
+
     // Each round reduces the differences, so the loop ends. A partition is moved at most once.
     loop {
         let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
@@ -107,10 +114,12 @@ fn even_out(
                 pairs.push((giver, taker));
             }
         }
+
         let step = pairs
             .into_iter()
             .find_map(|(giver, taker)| Some((giver, taker, candidates.take(giver, taker, &load)?)));
         let Some((giver, taker, (name, partition))) = step else { break };
+
         load.take(giver, partition);
         load.add(taker, partition);
         if let Some(list) = lists.get_mut(name) {

@@ -23,6 +23,7 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
             lists.insert(name.clone(), partition.replicas.clone());
         }
     }
+
     let usable = plan_cluster.usable();
     let mut lists: Vec<(TopicPartition, Vec<NodeId>)> = lists.into_iter().collect();
     // Possible changes by the old and new leader: the position of the new one among the replicas, and the partition.
@@ -32,6 +33,7 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
             swaps.entry(pair).or_default().insert((position, index));
         }
     }
+
     loop {
         let gain = |from: NodeId, to: NodeId| {
             let of = |node| led.get(&node).copied().unwrap_or(0);
@@ -43,6 +45,7 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
             .filter(|(from, to, _)| gain(*from, *to) >= 2 || !usable.contains(from))
             .max_by_key(|(from, to, swap)| (gain(*from, *to), Reverse(*swap)));
         let Some((from, to, (position, index))) = best else { break };
+
         let replicas = &mut lists[index].1;
         for (pair, position) in swaps_of(replicas, &usable) {
             swaps.entry(pair).or_default().remove(&(position, index));
@@ -51,6 +54,7 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
         for (pair, position) in swaps_of(replicas, &usable) {
             swaps.entry(pair).or_default().insert((position, index));
         }
+
         if let Some(count) = led.get_mut(&from) {
             *count = count.saturating_sub(1);
         }

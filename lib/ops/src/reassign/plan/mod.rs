@@ -203,8 +203,8 @@ impl PlanCluster {
 fn moves(plan_cluster: &PlanCluster, wanted: BTreeMap<TopicPartition, Vec<NodeId>>) -> Vec<Move> {
     let changed = wanted.into_iter().filter_map(|(partition, to)| {
         let now = plan_cluster.partitions.get(&partition)?;
-        let (from, bytes) = (now.replicas.clone(), now.bytes);
-        (from != to).then_some(Move { partition, from, to, bytes })
+        let from = now.replicas.clone();
+        (from != to).then_some(Move { partition, from, to, bytes: now.bytes })
     });
     changed.collect()
 }

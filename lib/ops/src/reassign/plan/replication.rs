@@ -21,15 +21,18 @@ pub fn replication(
     let usable = plan_cluster.receivers();
     let mut load = Load::of_cluster(plan_cluster, weigh);
     let mut wanted = BTreeMap::new();
+
     for (name, partition) in &plan_cluster.partitions {
         if !topics.contains(&*name.topic) {
             continue;
         }
+
         let mut replicas = partition.replicas.clone();
         while replicas.len() > factor.max(1) {
             let Some(index) = first_to_remove(plan_cluster, &replicas, &partition.isr) else { break };
             load.take(replicas.remove(index), partition);
         }
+
         while replicas.len() < factor {
             let new = plan_cluster.best(&replicas, &usable, &load).ok_or_else(|| PlanError::TooFew {
                 partition: name.clone(),
