@@ -56,9 +56,11 @@ pub async fn plan(
     let partitions = partitions(client, request, &mut tally.failures).await?;
     let group = uses_group(client, request).await?.then(|| request.group.clone());
     let partitions = read_progress(client, group.as_deref(), partitions, is_dry_run, &mut tally).await?;
+
     let mut source = Source::new(client, partitions.iter().map(|part| read_plan(request, part)).collect());
     let router = Router::new(client, request, is_dry_run);
     let mut plan = ResendPlan { tally, group, partitions, router, topic: Arc::clone(&request.topic) };
+
     let mut left = match request.scope {
         Scope::Range { limit: Some(limit), .. } => usize::try_from(limit).unwrap_or(usize::MAX),
         _ => usize::MAX,
@@ -67,6 +69,7 @@ pub async fn plan(
         && let Some((partition, letters)) = source.next(&mut plan.tally).await?
     {
         let Some(part) = plan.partitions.get_mut(&partition) else { continue };
+
         let mut selected = Vec::new();
         for letter in letters {
             if !is_open(&letter, request, part, &mut plan.tally) {
@@ -78,6 +81,7 @@ pub async fn plan(
                 Err(reason) => plan.tally.fail(&letter.record, *reason),
             }
         }
+
         for (letter, record) in plan.router.route(selected, &mut plan.tally).await?.into_iter().take(left) {
             plan.tally.add_example(&letter.record);
             part.selected.set(letter.offsets, Mark::Unconfirmed);
@@ -142,7 +146,8 @@ async fn read_progress(
 ) -> Result<BTreeMap<TopicPartition, PartitionPlan>, OpsError> {
     let mut committed = BTreeMap::new();
     if let Some(group) = group {
-        let (groups, verb) = ([group.to_owned()], "store the progress in");
+        let groups = [group.to_owned()];
+        let verb = "store the progress in";
         if let Some(failure) = find_changeable_groups(client, &groups, verb, None).await.1.pop() {
             return Err(as_error(failure.hint("select another group with -g")));
         }
@@ -154,9 +159,11 @@ async fn read_progress(
         }
         committed = client.committed_offsets(group).await?;
     }
+
     let starts: Vec<_> = partitions.into_iter().map(|partition| (partition, OffsetSpec::Earliest)).collect();
     let starts =
         successes(client.offsets(&starts, IsolationLevel::ReadUncommitted).await, &mut tally.failures);
+
     let mut plans = BTreeMap::new();
     for (partition, start) in starts {
         let stored = Progress::of(committed.get(&partition));

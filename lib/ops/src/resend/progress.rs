@@ -89,12 +89,19 @@ impl Progress {
         if offsets.is_empty() {
             return;
         }
-        let (before, after) = (self.mark(offsets.start - 1), self.mark(offsets.end));
+
+        let before = self.mark(offsets.start - 1);
+        let after = self.mark(offsets.end);
         while let Some((&inside, _)) = self.changes.range(offsets.start..=offsets.end).next() {
             self.changes.remove(&inside);
         }
-        self.changes.extend((before != mark).then_some((offsets.start, mark)));
-        self.changes.extend((after != mark).then_some((offsets.end, after)));
+
+        if before != mark {
+            self.changes.insert(offsets.start, mark);
+        }
+        if after != mark {
+            self.changes.insert(offsets.end, after);
+        }
     }
 }
 

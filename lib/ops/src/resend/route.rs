@@ -65,16 +65,16 @@ impl Router {
         if self.destination == Destination::Skip {
             return Ok(letters.into_iter().map(|letter| (letter, None)).collect());
         }
+
         let mut accepted = Vec::new();
         let mut wanted: BTreeMap<TopicPartition, BTreeSet<Offset>> = BTreeMap::new();
         for letter in letters {
             let origin = headers::origin(&letter.record.headers, &letter.record.topic);
             let target = self.target(&letter.record, origin.as_ref()).await?;
-            if let Some((partition, offset)) = origin
-                .as_ref()
-                .filter(|origin| needs_original(&letter.record, origin))
-                .and_then(position_of_original)
-                .filter(|_| target.is_ok())
+            if target.is_ok()
+                && let Some(origin) = &origin
+                && needs_original(&letter.record, origin)
+                && let Some((partition, offset)) = position_of_original(origin)
             {
                 wanted.entry(partition).or_default().insert(offset);
             }
@@ -83,6 +83,7 @@ impl Router {
                 Err(reason) => tally.fail(&letter.record, *reason),
             }
         }
+
         let originals = Originals::read(&self.client, wanted).await;
         let mut routed = Vec::new();
         for (letter, origin, target) in accepted {
@@ -111,6 +112,7 @@ impl Router {
                 ))));
             }
         };
+
         // Headers must not make the command read an internal topic either.
         let read = origin.filter(|origin| needs_original(record, origin) && origin.topic != topic);
         let checked =
@@ -120,6 +122,7 @@ impl Router {
                 return Ok(Err(Box::new(reason)));
             }
         }
+
         let partition = match origin {
             _ if topic == record.topic => Some(record.partition),
             Some(origin) if origin.topic == topic => origin.partition,
@@ -205,8 +208,10 @@ fn new_record(
 ) -> Result<NewRecord, Box<Failure>> {
     let mut headers = letter.headers.clone();
     headers.retain(|header| !origin.is_some_and(|origin| origin.writer.owns(header)));
-    let (key, value) = (letter.key.clone(), letter.value.clone());
+    let key = letter.key.clone();
+    let value = letter.value.clone();
     let record = NewRecord { topic, partition, key, value, headers, timestamp_ms: None };
+
     let Some(origin) = origin.filter(|origin| needs_original(letter, origin)) else { return Ok(record) };
     let original = match position_of_original(origin) {
         Some((partition, offset)) => originals.at(&partition, offset),
@@ -214,6 +219,7 @@ fn new_record(
             Err(Box::new(Failure::new(NOT_FOUND, &*origin.topic, "no header has its partition and offset")))
         }
     };
+
     let has_payload = letter.key.is_some() || letter.value.is_some();
     match original {
         // The offset has another record if the topic was created again.

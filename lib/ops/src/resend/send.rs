@@ -62,11 +62,13 @@ impl Resender {
             let Some(part) = self.plan.partitions.get(&partition) else { continue };
             letters.retain(|letter| part.selected.mark(letter.record.offset) == Mark::Unconfirmed);
             let mut routed = self.plan.router.route(letters, &mut self.tally).await?;
+
             // A truncated log can have other records at the same offsets.
             let confirmed = &self.plan.tally.records;
             routed.retain(|(_, record)| {
                 confirmed.contains_key(&record.as_ref().map(|record| Arc::clone(&record.topic)))
             });
+
             let mut round = Vec::new();
             // The pause comes between rounds, because the records of a round are unconfirmed until it ends.
             for next in routed.into_iter().map(Some).chain([None]) {
@@ -96,9 +98,11 @@ impl Resender {
         partition: &TopicPartition,
         round: Vec<Routed>,
     ) -> Result<(), Box<Failure>> {
-        let Some(part) = self.plan.partitions.get_mut(partition).filter(|_| !round.is_empty()) else {
+        if round.is_empty() {
             return Ok(());
-        };
+        }
+        let Some(part) = self.plan.partitions.get_mut(partition) else { return Ok(()) };
+
         let store =
             self.plan.group.as_deref().map(|group| ProgressStore { client: &self.client, group, partition });
         let before = part.progress.clone();
@@ -109,6 +113,7 @@ impl Resender {
             store.check(part).await?;
             store.commit(part).await?;
         }
+
         let mut deliveries = Vec::new();
         for (letter, record) in round {
             let target = record.as_ref().map(|record| Arc::clone(&record.topic));
@@ -118,6 +123,7 @@ impl Resender {
             };
             deliveries.push((letter, target, delivery));
         }
+
         for (letter, target, delivery) in deliveries {
             let error = match delivery {
                 Some(Ok(delivery)) => delivery.await.err(),
@@ -134,6 +140,7 @@ impl Resender {
             }
             self.tally.fail(&letter.record, rejection(&mut self.plan.router, target, &error));
         }
+
         match &store {
             Some(store) => store.commit(part).await,
             None => Ok(()),
