@@ -68,7 +68,8 @@ fn condition(access: &AccessState) -> String {
 
 /// Returns a name that stands for the resources of an ACL, and their description.
 fn resource(acl: &Acl) -> (String, String) {
-    let (kind, name) = (acl.resource_type, &acl.resource_name);
+    let kind = acl.resource_type;
+    let name = &acl.resource_name;
     match acl.pattern {
         _ if kind == ResourceType::Cluster => (name.clone(), "the cluster".to_owned()),
         // A literal ACL for the prefix itself does not apply to the longer names.
@@ -79,9 +80,11 @@ fn resource(acl: &Acl) -> (String, String) {
 
 /// Describes the access that these removed ACLs allowed, and that the remaining ones do not.
 fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
-    let Some(known) = access.acls.as_ref().filter(|_| access.not_enforced.is_none()) else {
+    if access.not_enforced.is_some() {
         return Vec::new();
-    };
+    }
+    let Some(known) = &access.acls else { return Vec::new() };
+
     let index = AclIndex::new(&Vec::from_iter(known.iter().cloned()), access.knows_subnets);
     let mut lost: BTreeMap<(&str, String), BTreeSet<&str>> = BTreeMap::new();
     for acl in removed
@@ -104,6 +107,7 @@ fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
             lost.entry((&acl.principal, description)).or_default().insert(acl.operation.name());
         }
     }
+
     let warning = |((principal, resource), operations): ((&str, String), BTreeSet<&str>)| {
         format!("{principal} loses {} on {resource}", Vec::from_iter(operations).join(", "))
     };
@@ -112,7 +116,11 @@ fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
 
 /// Describes the resources of these ACLs that may be open to everyone in this state, because they have no ACL.
 fn without_acls(acls: &[Acl], access: &AccessState) -> BTreeSet<String> {
-    let Some(known) = access.acls.as_ref().filter(|_| access.may_be_open()) else { return BTreeSet::new() };
+    if !access.may_be_open() {
+        return BTreeSet::new();
+    }
+    let Some(known) = &access.acls else { return BTreeSet::new() };
+
     let index = AclIndex::new(&Vec::from_iter(known.iter().cloned()), access.knows_subnets);
     let unprotected = |acl: &Acl| {
         let (example, description) = resource(acl);

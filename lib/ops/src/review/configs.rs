@@ -17,12 +17,14 @@ use crate::topic::measure::all_partitions;
 pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &mut Review) -> Step {
     let operations: BTreeSet<Operation> = changes.iter().map(|change| operation(&change.target)).collect();
     let changes: Vec<&KeyChange> = changes.iter().filter(|change| !change.is_idle()).collect();
+
     changes.iter().for_each(|change| predict::set_config(&mut state.facts, change));
     if let Some(change) =
         changes.iter().find(|it| it.key == MIN_ISR && it.target == ConfigTarget::BrokerDefault)
     {
         state.cluster_min_isr.clone_from(&change.own_after);
     }
+
     warn_of_consequences(&changes, state, review);
     check_offline_partitions(&changes, state, review);
     let minimums = changes.iter().filter(|change| change.key == MIN_ISR);
@@ -33,6 +35,7 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
         "topics that this user may not describe get the new {MIN_ISR} too, and may stop taking writes"
     );
     review.warn((state.hides_topics && changes.iter().any(|change| change.key == MIN_ISR)).then_some(hidden));
+
     let mut targets: Vec<String> = changes.iter().map(|change| name(&change.target)).collect();
     targets.dedup();
     let of = match targets.as_slice() {
@@ -80,7 +83,8 @@ fn check_offline_partitions(changes: &[&KeyChange], state: &mut State, review: &
 
 /// Returns the consequences of a change for all topics that it reaches, and for connections.
 fn consequences(change: &KeyChange, state: &State) -> BTreeSet<(Risk, &'static str)> {
-    let (unknown, names) = (Settings::new(), predict::topics_of(change, &state.facts));
+    let unknown = Settings::new();
+    let names = predict::topics_of(change, &state.facts);
     let topics = names.iter().map(|name| state.facts.topic_configs.get(name).unwrap_or(&unknown));
     // A default also reaches the topics that are hidden or created later.
     let others = (names.is_empty() || state.hides_topics).then_some(&unknown);
@@ -103,6 +107,7 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
                 .push(&change.target);
         }
     }
+
     review.warn(found.into_iter().map(|((is_harmless, key, consequence), targets)| {
         let of = match targets.as_slice() {
             [one] => one.to_string(),
@@ -113,6 +118,7 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
             _ => None,
         };
         let count = targets.iter().map(expiring).sum::<Option<i64>>();
+
         let text = format!(
             "{key} of {of}: {consequence}{}",
             count.map_or(String::new(), |count| format!(" ({count} at present)"))

@@ -31,7 +31,9 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
     }
     step.action = format!("{} {}", verbs.join(" or "), counted(steps.actions.len(), "connector"));
 
-    if let Some(id) = steps.other_cluster.as_ref().filter(|_| !steps.actions.is_empty()) {
+    if !steps.actions.is_empty()
+        && let Some(id) = &steps.other_cluster
+    {
         warnings.push(format!("the workers belong to Kafka cluster {id}, which is not the selected one"));
         step.risk = Risk::Lossy;
     }
@@ -82,5 +84,6 @@ fn add_effects(name: &str, action: &ConnectorAction, step: &mut Step) {
         }
         ConnectorAction::SetOffsets(offsets) => format!("gets {}", counted(offsets.len(), "offset")),
     };
+
     step.effects.push(format!("{name}: {effect}"));
 }

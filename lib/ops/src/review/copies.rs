@@ -89,10 +89,12 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
     let mut add = |text: String, key: &str, remedy: &str| {
         losses.push(format!("{name} {text} ({key}={}); {key}={remedy} prevents that", target[key]));
     };
+
     let lower = |key| limit(target, key).zip(limit(source, key)).filter(|(own, usual)| own < usual);
     let exceeded = |key| {
         topic.oldest_ms.filter(|ms| limit(target, key).is_some_and(|most| now_ms.saturating_sub(*ms) > most))
     };
+
     let replaces_times = replaces_timestamps(topic);
     if replaces_times {
         add(
@@ -103,19 +105,17 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
     } else if let Some((key, ms)) = AGE_LIMITS.into_iter().find_map(|key| Some((key, exceeded(key)?))) {
         add(format!("rejects old records, such as those from {}", show_time(ms)), key, &i64::MAX.to_string());
     }
+
     if has_policy(target, "delete") != Some(false) {
         let had_no_retention = has_policy(source, "delete") == Some(false);
-        if let Some(ms) = exceeded("retention.ms").filter(|_| !replaces_times) {
-            add(
-                format!("will soon delete old records, such as those from {}", show_time(ms)),
-                "retention.ms",
-                "-1",
-            );
-        } else if limit(target, "retention.ms").is_some_and(|own| own < i64::MAX)
-            && (had_no_retention || lower("retention.ms").is_some())
-        {
+        let has_retention = limit(target, "retention.ms").is_some_and(|own| own < i64::MAX);
+        if !replaces_times && let Some(ms) = exceeded("retention.ms") {
+            let text = format!("will soon delete old records, such as those from {}", show_time(ms));
+            add(text, "retention.ms", "-1");
+        } else if has_retention && (had_no_retention || lower("retention.ms").is_some()) {
             add("deletes records earlier than the source".to_owned(), "retention.ms", "-1");
         }
+
         let too_small =
             limit(target, "retention.bytes").zip(topic.restored_bytes).filter(|(own, size)| own < size);
         if let Some((own, _)) = lower("retention.bytes").or(too_small) {
@@ -124,6 +124,7 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
             add(format!("keeps only {size} per partition, less than the {other}"), "retention.bytes", "-1");
         }
     }
+
     if has_policy(target, "compact") == Some(true) && has_policy(source, "compact") == Some(false) {
         add(
             "keeps only the newest record of each key, unlike the source".to_owned(),
@@ -138,6 +139,7 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
             &usual.to_string(),
         );
     }
+
     if !target.contains_key("retention.ms") {
         losses.push(format!(
             "cannot read the configs of {name} in the target, which may change or delete the records"

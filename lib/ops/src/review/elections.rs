@@ -26,6 +26,7 @@ pub fn elect(
         Election::Preferred => ("preferred leaders", Risk::Careful),
         Election::Unclean => ("leaders uncleanly", Risk::Lossy),
     };
+
     if election == Election::Unclean && !partitions.is_empty() {
         review.warn(["records that only the last in-sync replicas have are lost permanently".to_owned()]);
         review.warn(partitions.iter().filter_map(|name| survivors(name, state)).map(Warning::predicted));
@@ -33,6 +34,7 @@ pub fn elect(
             review.refuse(reason, &["compare the replicas with `kr partition explain`, and try again"]);
         }
     }
+
     let action = format!("elect {kind} of {}", counted(partitions.len(), "partition"));
     let mut step =
         Step { partitions: partitions.len(), ..Step::new(action, Operation::PARTITION_ELECT, risk) };
@@ -50,7 +52,7 @@ pub fn elect(
 
 fn survivors(name: &TopicPartition, state: &State) -> Option<String> {
     let isr = &predict::partition(&state.facts, name)?.isr;
-    let complete = state.facts.eligible.get(name).filter(|_| isr.is_empty()).unwrap_or(isr);
+    let complete = if isr.is_empty() { state.facts.eligible.get(name).unwrap_or(isr) } else { isr };
     let waiting = (!complete.is_empty())
         .then(|| format!("; waiting for broker {} would lose nothing", comma_separated(complete)));
     Some(format!("{name}: {}{}", describe_survivors(state.logs.get(name)?)?, waiting.unwrap_or_default()))
@@ -61,7 +63,9 @@ pub fn erased_records(name: &TopicPartition, state: &State) -> Option<String> {
     let logs = state.logs.get(name)?;
     let mut placement = Placement::of(&state.facts, name).filter(|at| at.partition.leader.is_none())?;
     placement.elect(Election::Unclean);
-    let (NodeId(picked), best) = (placement.partition.leader?, most_complete(logs)?);
+    let NodeId(picked) = placement.partition.leader?;
+    let best = most_complete(logs)?;
+
     // A replica that the changes add is empty.
     let end =
         logs.iter().find(|log| log.broker == picked).map_or(Some(0), |log: &ReplicaRow| log.end_offset)?;

@@ -230,11 +230,9 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<Che
 /// Returns the existing partitions that end with other replicas, another leader or another minimum.
 fn changed_partitions(before: &Facts, after: &Facts) -> Vec<PredictedPartition> {
     let changed = after.partitions().filter_map(|(topic, partition)| {
-        let old = predict::topic(before, &topic.name)?;
-        let (old, new) = (
-            PredictedPartition::of(before, old, old.partition(partition.id)?),
-            PredictedPartition::of(after, topic, partition),
-        );
+        let old_topic = predict::topic(before, &topic.name)?;
+        let old = PredictedPartition::of(before, old_topic, old_topic.partition(partition.id)?);
+        let new = PredictedPartition::of(after, topic, partition);
         (old != new).then_some(new)
     });
     changed.collect()

@@ -45,21 +45,26 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
     let Some(key) = change.topic_key().filter(|key| missing_policy(key, topic).is_none()) else {
         return Vec::new();
     };
-    let (before, after) = (change.before.as_deref(), change.after.as_deref());
+
+    let before = change.before.as_deref();
+    let after = change.after.as_deref();
     let setting = |key: &str| limit(topic.get(key).map(|setting| setting.value.as_str()));
     let is_lower = limit(before).zip(limit(after)).is_some_and(|(before, after)| after < before);
     // Brokers reject text that is no number, but Java reads the digits of all scripts.
     let may_be_lower = is_lower
         || after.is_none_or(|text| !text.is_ascii())
         || before.is_none() && limit(after) != Some(i64::MAX);
+
     let has = |list: Option<&str>, policy: &str| list.map(|list| list_items(list).any(|item| item == policy));
     let adds = |policy: &str| has(before, policy) != Some(true) && has(after, policy) != Some(false);
     let keeps_all = [setting("retention.ms"), setting("retention.bytes")] == [Some(i64::MAX); 2];
     let exceeds_segment = setting("max.message.bytes")
         .zip(setting("segment.bytes"))
         .is_some_and(|(batch, segment)| batch - LOG_OVERHEAD > segment);
+
     let sooner = "compacted topics will lose the old values of their keys sooner";
-    let (loss, warning) = (|text| vec![(Risk::Lossy, text)], |text| vec![(Risk::Careful, text)]);
+    let loss = |text| vec![(Risk::Lossy, text)];
+    let warning = |text| vec![(Risk::Careful, text)];
     match key {
         "retention.ms" | "retention.bytes" | "delete.retention.ms" if may_be_lower => loss(DELETES),
         "cleanup.policy" if adds("compact") => {
@@ -97,22 +102,24 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
 
 /// Returns the consequence of a broker config for connections.
 pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
-    if !matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault)
-        || change.before == change.after
-    {
+    let is_broker_config = matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault);
+    if !is_broker_config || change.before == change.after {
         return None;
     }
-    let is = |key: &&str| change.key.ends_with(key);
-    if CONNECTION_KEYS.iter().any(is) {
+
+    let has_key = |key: &&str| change.key.ends_with(key);
+    if CONNECTION_KEYS.iter().any(has_key) {
         return Some((Risk::Careful, "clients and other brokers may no longer be able to connect"));
     }
+
     // The overrides are a list of `HOST:NUMBER`.
     let lowest = |value: &Option<String>| {
         list_items(value.as_ref()?).filter_map(|item| limit(item.rsplit(':').next())).min()
     };
     let after =
         lowest(&change.after).filter(|after| lowest(&change.before).is_none_or(|before| *after < before))?;
-    let counts_all = ["max.connections", "max.connections.per.ip"].iter().any(is);
+
+    let counts_all = ["max.connections", "max.connections.per.ip"].iter().any(has_key);
     match after {
         // A broker needs several connections to each other one, and so does a single client.
         ..5 if counts_all => {
@@ -121,10 +128,10 @@ pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
         ..50 if counts_all => {
             Some((Risk::Careful, "further connections will be rejected, also those of this program"))
         }
-        ..5 if is(&"max.connections.per.ip.overrides") => {
+        ..5 if has_key(&"max.connections.per.ip.overrides") => {
             Some((Risk::Careful, "clients on these hosts will be locked out"))
         }
-        ..5 if is(&"max.connection.creation.rate") => {
+        ..5 if has_key(&"max.connection.creation.rate") => {
             Some((Risk::Careful, "clients will time out while they connect"))
         }
         _ => None,

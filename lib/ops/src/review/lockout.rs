@@ -47,7 +47,8 @@ struct Identity<'a> {
 impl Identity<'_> {
     fn verdict<'i>(self, right: &Right, acls: &'i AclIndex) -> AclVerdict<'i> {
         let Self { principal, host, allow_everyone } = self;
-        let (operation, resource_type) = (right.operation, right.resource_type);
+        let operation = right.operation;
+        let resource_type = right.resource_type;
         let question = AclQuestion { principal, host, operation, resource_type, resource_name: &right.name };
         verdict(acls, &question, Some(allow_everyone))
     }
@@ -68,8 +69,12 @@ pub struct Comparison<'a> {
 impl<'a> Comparison<'a> {
     /// Returns `None` if the ACLs are unknown or not enforced.
     pub fn new(before: &'a AccessState, after: &'a AccessState) -> Option<Self> {
-        let (old, new) =
-            before.acls.as_ref().zip(after.acls.as_ref()).filter(|_| before.not_enforced.is_none())?;
+        if before.not_enforced.is_some() {
+            return None;
+        }
+
+        let old = before.acls.as_ref()?;
+        let new = after.acls.as_ref()?;
         let index =
             |acls: &BTreeSet<Acl>| AclIndex::new(&Vec::from_iter(acls.iter().cloned()), before.knows_subnets);
         Some(Self { access: before, all: old.union(new).collect(), old: index(old), new: index(new) })

@@ -78,6 +78,7 @@ fn review(before: &State, intent: &Intent) -> Review {
     let mut state = before.clone();
     let mut judge = judge::Judge::new(&before.facts);
     let mut actions = Vec::new();
+
     for (index, change) in intent.changes.iter().enumerate() {
         wait::expect(change, &mut state, &mut review);
         let step = step(change, &mut state, &mut review);
@@ -90,8 +91,10 @@ fn review(before: &State, intent: &Intent) -> Review {
         judge.check_step(&state, &mut review);
         access::check(before, &state, intent, index, &mut review);
     }
+
     judge.check_end(&mut state, &mut review);
     moves::warn_of_stalled(&state, &mut review);
+
     review.action = intent.action.clone().unwrap_or_else(|| actions.join(", "));
     if let Some(targets) = &intent.targets {
         review.targets.clone_from(targets);

@@ -22,10 +22,12 @@ use crate::reassign::requested::directories;
 const ONE_FETCH_BYTES: u64 = 1 << 20;
 
 pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> Step {
-    let (moves, throttle) = (&wanted.moves, wanted.how.throttle);
+    let moves = &wanted.moves;
+    let throttle = wanted.how.throttle;
     if moves.is_empty() {
         return Step::new(String::new(), Operation::REASSIGN, Risk::Routine);
     }
+
     let risk =
         if moves.iter().any(|change| loses_copies(change, state)) { Risk::Lossy } else { Risk::Careful };
     let mut step = Step {
@@ -34,12 +36,20 @@ pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> S
         partitions: moves.len(),
         ..Step::new(format!("reassign {}", counted(moves.len(), "partition")), Operation::REASSIGN, risk)
     };
-    step.operations.extend(throttle.iter().flat_map(|_| [Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG]));
-    step.operations.extend(directories(&wanted.requested).next().map(|_| Operation::LOGDIR_MOVE));
-    step.operations.extend(wanted.how.directory_throttle.map(|_| Operation::BROKER_CONFIG));
+    if throttle.is_some() {
+        step.operations.extend([Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG]);
+    }
+    if directories(&wanted.requested).next().is_some() {
+        step.operations.push(Operation::LOGDIR_MOVE);
+    }
+    if wanted.how.directory_throttle.is_some() {
+        step.operations.push(Operation::BROKER_CONFIG);
+    }
+
     warn(wanted, state, review);
     check_age(wanted, review);
     check_possible(moves, state, review);
+
     for Move { partition: name, to, bytes, .. } in moves {
         let before = elections::erased_records(name, state);
         predict::update(&mut state.facts, name, |placement, facts| placement.reassign(to, facts));
@@ -96,7 +106,8 @@ fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, review: &mut 
     let mut warnings = Vec::new();
     for Move { partition: name, from, to, .. } in moves {
         let Some(planned) = requested.get(name) else { continue };
-        let (now, shrinks) = (comma_separated(from), to.len() < from.len());
+        let now = comma_separated(from);
+        let shrinks = to.len() < from.len();
         let text = match &planned.planned_from {
             Some(then) if then.len() == from.len() && then.iter().all(|id| from.contains(id)) => continue,
             Some(then) => format!(
@@ -108,6 +119,7 @@ fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, review: &mut 
             }
             None => continue,
         };
+
         if shrinks && planned.planned_from.as_ref().is_some_and(|then| then.len() <= to.len()) {
             return review.refuse(
                 format!("{text}, so it would lose replicas"),
@@ -122,8 +134,8 @@ fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, review: &mut 
 /// Reports the moves of the changes that are still in progress in the end.
 pub fn warn_of_stalled(state: &State, review: &mut Review) {
     let stalled = |name: &TopicPartition| {
-        let (moving, partition) =
-            (predict::reassignment(&state.facts, name)?, predict::partition(&state.facts, name)?);
+        let moving = predict::reassignment(&state.facts, name)?;
+        let partition = predict::partition(&state.facts, name)?;
         let missing = comma_separated(moving.target().into_iter().filter(|id| !partition.isr.contains(id)));
         let reason =
             partition.leader.map_or("it has a leader".to_owned(), |_| format!("broker {missing} is back"));
@@ -169,12 +181,14 @@ fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec
     let costs = CostSummary::from(&cost(moves));
     let mut effects = vec![costs.line()];
     effects.extend(costs.lines());
+
     let removed: Vec<NodeId> = moves.iter().flat_map(Move::removing).collect();
     if !removed.is_empty() {
         let dead = removed.iter().filter(|node| !predict::is_live(&state.facts, **node)).count();
         effects
             .push(format!("{} deleted, {dead} of them on dead brokers", counted(removed.len(), "replica")));
     }
+
     let count = |is: fn(&Move) -> bool| moves.iter().filter(|change| is(change)).count();
     let under_replicated = state
         .facts
@@ -190,6 +204,7 @@ fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec
             effects.push(format!("{what} {}", counted(partitions, "partition")));
         }
     }
+
     match &how.throttle {
         Some(rate) => {
             effects.push(format!("throttled to {}/s per broker", human_bytes(*rate)));

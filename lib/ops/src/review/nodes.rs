@@ -27,6 +27,7 @@ pub fn set_features(
         format!("{name}: {} -> {}", format_level(name, *before), format_level(name, *after))
     };
     let rows = levels.iter().map(effect).collect();
+
     let mut effects = Vec::new();
     let is_one_way = levels.iter().any(|FeatureLevel { name, before, after }| {
         name == METADATA_VERSION && downgrade_loses_metadata(*before.max(after), *before.min(after))
@@ -36,6 +37,7 @@ pub fn set_features(
         effects.push("the metadata format changes: this cannot be undone".to_owned());
         effects.push("nodes with an older version can no longer join the cluster".to_owned());
     }
+
     if enables_eligible_leaders(levels) {
         effects.push(format!("{MIN_ISR} of single brokers and of their files no longer applies"));
         let unknown = format!(
@@ -43,10 +45,12 @@ pub fn set_features(
         );
         review.warn(state.cluster_min_isr.is_none().then_some(unknown));
     }
+
     let moves_voters = levels.iter().any(|level| level.name == KRAFT_VERSION);
     if moves_voters {
         effects.push("the set of voters moves into the metadata log: this cannot be undone".to_owned());
     }
+
     let action =
         format!("{} {}", if is_upgrade { "upgrade" } else { "downgrade" }, counted(levels.len(), "feature"));
     let risk = if !is_upgrade || is_one_way || moves_voters { Risk::Lossy } else { Risk::Careful };
@@ -80,13 +84,16 @@ pub fn add_voter(
 }
 
 pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review: &mut Review) -> Step {
-    let (voters, following, majority) = (after.voters, after.current(), after.majority());
+    let voters = after.voters;
+    let following = after.current();
+    let majority = after.majority();
     if after.can_fail().is_none() {
         review.refuse(
             format!("only {following} of the remaining {voters} voters follow the leader, and {majority} must agree"),
             &["see `kr quorum status`; use --unsafe to remove it anyway"],
         );
     }
+
     let mut effects = vec![format!(
         "{voters} voters remain, {following} of them follow, {majority} must agree: {}",
         after.describe()
@@ -94,6 +101,7 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
     if is_leader {
         effects.push("it is the leader of the quorum: another voter will be elected".to_owned());
     }
+
     let targets = vec![format!("controller/{id}")];
     Step {
         effects,
@@ -109,15 +117,17 @@ pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> 
     } else if predict::is_live(&state.facts, id) {
         review.refuse("it is running".to_owned(), &["stop it first, or use --unsafe"]);
     }
+
     let of_broker = || state.facts.partitions().filter(|(_, partition)| partition.replicas.contains(&id));
-    let (replicas, offline) =
-        (of_broker().count(), of_broker().filter(|(_, partition)| partition.leader.is_none()).count());
+    let replicas = of_broker().count();
+    let offline = of_broker().filter(|(_, partition)| partition.leader.is_none()).count();
     review.warn((offline > 0).then(|| {
         format!(
             "broker {id} may have the last records of {}: first see `kr partition explain`",
             counted(offline, "offline partition")
         )
     }));
+
     predict::remove_broker(&mut state.facts, id);
     let assigned = || {
         format!(
@@ -131,6 +141,7 @@ pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> 
             .hides_topics
             .then(|| format!("broker {id} may have replicas of topics that this user may not describe")),
     );
+
     unregister("broker", id, Operation::BROKER_UNREGISTER)
 }
 

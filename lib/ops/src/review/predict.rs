@@ -72,15 +72,18 @@ impl Placement {
         }
 
         let partition = &mut self.partition;
-        let (mut adding, mut removing) =
-            (without(target, &partition.replicas), without(&partition.replicas, target));
+        let mut adding = without(target, &partition.replicas);
+        let mut removing = without(&partition.replicas, target);
         partition.offline.extend(adding.iter().filter(|id| !is_live(facts, **id)));
         if self.profile.store != MetadataStore::ZooKeeper {
             removing.sort_unstable();
         }
-        if let Some(earlier) = self.moving.as_ref().filter(|_| adding.is_empty()) {
+        if adding.is_empty()
+            && let Some(earlier) = &self.moving
+        {
             adding.clone_from(&earlier.adding);
         }
+
         partition.replicas = [target, &removing].concat();
         let is_only_reordered = adding.is_empty() && removing.is_empty();
         self.moving = (!is_only_reordered).then(|| Reassignment {
@@ -149,11 +152,13 @@ pub fn update(facts: &mut Facts, name: &TopicPartition, change: impl FnOnce(&mut
     let (Some(mut placement), Ok(index)) = (Placement::of(facts, name), position(facts, &name.topic)) else {
         return;
     };
+
     change(&mut placement, facts);
     let partitions = &mut facts.topics[index].partitions;
     if let Ok(index) = partitions.binary_search_by_key(&name.partition, |partition| partition.id) {
         partitions[index] = placement.partition;
     }
+
     let under_way = facts.under_way.get_or_insert_default();
     under_way.remove(name);
     under_way.extend(placement.moving.map(|moving| (name.clone(), moving)));

@@ -131,8 +131,9 @@ fn touched(changes: &[Change]) -> Touched<'_> {
                     match &change.target {
                         ConfigTarget::Topic(name) => touched.names.extend([name.as_str()]),
                         _ => {
-                            touched.is_all |=
-                                change.topic_key().is_some() || RATES.contains(&change.key.as_str())
+                            let affects_topics =
+                                change.topic_key().is_some() || RATES.contains(&change.key.as_str());
+                            touched.is_all |= affects_topics;
                         }
                     }
                 }
@@ -149,15 +150,18 @@ pub(super) async fn partitions(
     changes: &[Change],
     keys: Option<&'static [&'static str]>,
 ) -> Result<State, Error> {
-    let (Touched { names, is_all }, mut state) = (touched(changes), State::default());
+    let Touched { names, is_all } = touched(changes);
+    let mut state = State::default();
     if client.options().controllers {
         return Ok(State { hides_topics: is_all, ..state });
     }
+
     let configs_of = async |names: Vec<&str>| {
         let targets: Vec<_> = names.into_iter().map(|name| ConfigTarget::Topic(name.to_owned())).collect();
         kr_collect::configs(client, &targets, keys).await.0
     };
-    let (mut topics, mut topic_configs) = (Vec::new(), BTreeMap::new());
+    let mut topics = Vec::new();
+    let mut topic_configs = BTreeMap::new();
     if is_all {
         topics = client.list_topics().await?;
         state.hides_topics = client.hidden(Listing::Topics).await.is_some();
@@ -169,12 +173,13 @@ pub(super) async fn partitions(
         topics.extend(described?.into_iter().filter_map(|(_, topic)| topic.ok()));
     }
     topics.sort_by(|one, other| one.name.cmp(&other.name));
+
     let (reassignments, profile) = tokio::join!(client.reassignments_of(&topics), client.profile());
     let view = client.view();
-    let brokers = view.brokers().map(|it| ClusterNode {
-        id: it.id,
-        address: it.address.clone(),
-        rack: it.rack.clone(),
+    let brokers = view.brokers().map(|broker| ClusterNode {
+        id: broker.id,
+        address: broker.address.clone(),
+        rack: broker.rack.clone(),
         is_fenced: None,
     });
     state.facts = Facts {
@@ -250,18 +255,21 @@ async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) 
         topic.configs.contains_key(MIN_ISR)
             && (topic.replication_factor.is_some() || !topic.assignments.is_empty())
     };
-    if let Some(broker) =
-        client.nearest_broker().filter(|_| !client.options().controllers && !topics.iter().all(is_complete))
-    {
-        let (mut configs, _) =
-            optional(client, kr_collect::configs(client, &[ConfigTarget::Broker(broker)], Some(KEYS))).await;
-        state.defaults = configs.pop_first().unwrap_or_default().1;
+
+    let Some(broker) = client.nearest_broker() else { return };
+    if client.options().controllers || topics.iter().all(is_complete) {
+        return;
     }
+
+    let (mut configs, _) =
+        optional(client, kr_collect::configs(client, &[ConfigTarget::Broker(broker)], Some(KEYS))).await;
+    state.defaults = configs.pop_first().unwrap_or_default().1;
 }
 
 /// Counts the records that are older than the shorter `retention.ms` of their topics. Unknown topics are left out.
 async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<String, i64> {
     let now_ms = Timestamp::now().as_millisecond();
+
     let shorter = changes.iter().filter(|change| {
         change.key == "retention.ms" && !limits::of_topic(change, &Settings::new()).is_empty()
     });
@@ -276,6 +284,7 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
     if limits.is_empty() {
         return BTreeMap::new();
     }
+
     let names: Vec<&str> = limits.keys().copied().collect();
     let topics = existing_topics(client, &names).await.unwrap_or_default();
     let partitions = measure::all_partitions(topics.values());
@@ -285,6 +294,7 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
         Ends::of(client, &partitions),
         client.offsets_now(&wanted, IsolationLevel::ReadUncommitted)
     );
+
     let older = |name: TopicPartition| {
         let first_kept = kept.get(&name)?.as_ref().ok()?.offset.or(ends.ends.get(&name).copied())?;
         Some((first_kept - *ends.starts.get(&name)?).max(0))
@@ -351,6 +361,7 @@ pub fn caller(client: &Client) -> Caller {
     let sasl = security.sasl();
     let as_principal = |name: &str| format!("User:{name}");
     let mut caller = Caller::default();
+
     match (security.protocol(), sasl.mechanism.as_deref()) {
         // The principal of a certificate depends on `ssl.principal.mapping.rules`.
         (SecurityProtocol::Ssl, _) if security.tls().key.is_some() => {

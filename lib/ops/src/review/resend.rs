@@ -15,6 +15,7 @@ pub(super) fn send(
 ) -> Step {
     let unknown = targets.iter().filter(|target| !target.knows_all_groups);
     review.warn(unknown.map(|target| format!("cannot tell all groups that read \"{}\"", target.topic)));
+
     let mut step = if *skipped > 0 {
         let action = format!("skip {} of \"{source}\"", counted(*skipped, "record"));
         Step {
@@ -31,9 +32,12 @@ pub(super) fn send(
             targets: targets.iter().map(|target| target.topic.clone()).collect(),
             ..Step::new(format!("resend {records} of \"{source}\""), Operation::PRODUCE, Risk::Lossy)
         };
-        step.operations.extend(group.is_some().then_some(Operation::GROUP_OFFSETS_SET));
+        if group.is_some() {
+            step.operations.push(Operation::GROUP_OFFSETS_SET);
+        }
         step
     };
+
     step.effects.extend(examples.iter().map(|example| format!("includes record {example}")));
     let selected = skipped + targets.iter().map(|target| target.records).sum::<u64>();
     let unlisted = selected.saturating_sub(examples.len() as u64);

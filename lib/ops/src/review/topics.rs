@@ -106,14 +106,17 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
             let trim = of_partition.get(partition)?;
             Some((trim.new_start - committed.as_ref()?.offset.0.max(trim.start)).max(0))
         });
-        let (unread, group) = (unread.fold(0, i64::saturating_add), &reader.group.id);
+        let unread = unread.fold(0, i64::saturating_add);
+        let group = &reader.group.id;
         (unread > 0).then(|| {
             format!("group \"{group}\" loses up to {} that it has not read", counted(unread, "record"))
         })
     };
+
     let unknown = "not all groups could be examined: some may lose records that they have not read";
     review.warn(state.hides_readers.then(|| unknown.to_owned()));
     review.warn(state.readers.iter().filter_map(unread));
+
     let effect = |Trim { partition, start, end, new_start }: &Trim| {
         format!(
             "{partition}: deletes {} of {} records, from {start} to {new_start}",

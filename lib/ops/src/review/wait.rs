@@ -42,14 +42,19 @@ pub(super) fn needs_copy(facts: &Facts, name: &TopicPartition, min_isr: MinIsr) 
 
 /// Returns the new value if a change raises `min.insync.replicas`.
 pub fn raised_min_isr(change: &KeyChange) -> Option<i32> {
+    if change.key != MIN_ISR || change.is_idle() {
+        return None;
+    }
+
     let number = |value: &Option<String>| value.as_ref()?.trim().parse::<i32>().ok();
-    let after = number(&change.after).filter(|_| change.key == MIN_ISR && !change.is_idle())?;
+    let after = number(&change.after)?;
     number(&change.before).is_none_or(|before| before < after).then_some(after)
 }
 
 /// Returns the partitions whose reassignments must end before a step is sent.
 fn awaited(change: &Change, facts: &Facts) -> Vec<TopicPartition> {
-    let (mut awaited, partitions) = (Vec::new(), |name: &str| all_partitions(predict::topic(facts, name)));
+    let partitions = |name: &str| all_partitions(predict::topic(facts, name));
+    let mut awaited = Vec::new();
     match change {
         Change::SetConfigs(changes, _) => {
             for (change, configured) in
