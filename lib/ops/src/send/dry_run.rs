@@ -23,10 +23,8 @@ pub async fn validate(client: &Client, changes: &[Change]) -> Result<Sent, OpsEr
             Change::TrimPartitions(trims) => {
                 let names =
                     Vec::from_iter(trims.iter().map(|trim| &*trim.partition.topic).collect::<BTreeSet<_>>());
-                sent.record(
-                    denied::topics(client, &names, AclOperation::Delete, "delete records of").await,
-                    Target::Topic,
-                );
+                let denials = denied::topics(client, &names, AclOperation::Delete, "delete records of").await;
+                sent.record(denials, Target::Topic);
             }
             Change::CancelMoves(under_way) => {
                 sent.record(cancellation::predict_failures(client, under_way).await?, Target::Partition)
@@ -36,31 +34,21 @@ pub async fn validate(client: &Client, changes: &[Change]) -> Result<Sent, OpsEr
             }
             Change::DeleteGroups(groups) => {
                 let ids: Vec<String> = groups.iter().map(|group| group.group.clone()).collect();
-                sent.record(
-                    denied::groups(client, &ids, AclOperation::Delete, "delete").await,
-                    Target::Group,
-                );
+                let denials = denied::groups(client, &ids, AclOperation::Delete, "delete").await;
+                sent.record(denials, Target::Group);
             }
             Change::RemoveMembers { group, members, .. } => {
-                sent.record(
-                    denied::groups(
-                        client,
-                        std::slice::from_ref(group),
-                        AclOperation::Read,
-                        "remove members of",
-                    )
-                    .await,
-                    Target::Group,
-                );
+                let ids = std::slice::from_ref(group);
+                let denials = denied::groups(client, ids, AclOperation::Read, "remove members of").await;
+                sent.record(denials, Target::Group);
+
                 let unknown = members
                     .iter()
                     .filter(|member| member.client.is_none() && sent.failures.is_empty())
                     .map(|member| {
                         let what = format!("remove {} of group \"{group}\"", member.name);
-                        (
-                            member.name.to_string(),
-                            Err(Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None)),
-                        )
+                        let error = Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None);
+                        (member.name.to_string(), Err(error))
                     });
                 sent.record(unknown.collect::<Vec<_>>(), Target::Named);
             }

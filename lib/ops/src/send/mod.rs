@@ -40,11 +40,15 @@ pub async fn send(
 ) -> Result<Sent, OpsError> {
     reviewed.check()?;
     reviewed.review().operations.iter().for_each(|operation| client.options().guard.consent(*operation));
+
     let intent = reviewed.intent();
     // The journal gets each part of a plan before its requests, so that even a killed process can be undone.
     let is_plan = intent.source == Source::Computed && intent.undoes.is_none();
     let observer = &mut Journaled { observer, is_plan };
-    let (mut sent, mut parts, mut has_moved) = (Sent::default(), Some(Vec::new()), false);
+
+    let mut sent = Sent::default();
+    let mut parts = Some(Vec::new());
+    let mut has_moved = false;
     for change in &intent.changes {
         has_moved |= matches!(change, Change::MoveReplicas(_));
         if is_plan && has_moved {
@@ -52,6 +56,7 @@ pub async fn send(
         }
         wait::until_ready(client, change, observer).await?;
         let change = &*requests::with_new_partitions(client, change, observer).await?;
+
         let deleted = undo::deleted_topics(client, change).await;
         let with_step = |sent: &Sent| {
             let is_changed =
@@ -61,12 +66,15 @@ pub async fn send(
         if is_plan && let Some(parts) = with_step(&sent) {
             observer.notify(Event::Intent(UndoData::Parts { parts }));
         }
+
         Box::pin(requests::send(client, change, options, &mut sent, observer)).await?;
-        (parts, sent.steps) = (with_step(&sent), sent.steps + 1);
+        parts = with_step(&sent);
+        sent.steps += 1;
         if !sent.failures.is_empty() {
             break;
         }
     }
+
     if is_plan {
         catch_up(client).await;
     }

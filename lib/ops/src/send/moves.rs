@@ -56,11 +56,13 @@ impl PlanExecution<'_> {
                 self.step.moves.iter().filter_map(|change| self.step.requested.get(&change.partition));
             limits.add_directories(moved.flat_map(|wanted| wanted.directories.keys().copied()), rate);
         }
+
         let mut throttles = Vec::new();
         if !limits.is_empty() {
             let live = self.client.view().brokers().map(|broker| broker.id).collect();
             throttles = throttle::set(self.client, &limits, &live, store, observer).await?;
         }
+
         let mut report = Report::default();
         let moved = self.waves(&throttles, &mut report, observer).await;
         if !throttles.is_empty() && !is_interrupted(&moved) {
@@ -89,20 +91,24 @@ impl PlanExecution<'_> {
             if !report.items.is_empty() {
                 throttle::renew(self.client, throttles, observer).await;
             }
+
             let started = self.start(wave, report).await?;
             observer.notify(Event::PartCompleted(undo::of_moves(started.iter().copied())));
             if self.step.how.only_starts {
                 report.items.extend(started.into_iter().cloned());
                 continue;
             }
+
             let copied = self.wait(&started, observer).await;
             observer.notify(Event::ProgressEnded);
             copied?;
             let copied = self.wait_for_directories(&started, observer).await;
             observer.notify(Event::ProgressEnded);
             copied?;
+
             // If this wave was cancelled by someone, do not start the next one.
-            if self.finish(&started, report).await? && waves.len() > 0 {
+            let is_cancelled = self.finish(&started, report).await?;
+            if is_cancelled && waves.len() > 0 {
                 report.failures.push(not_started(waves.map(<[Move]>::len).sum()));
                 break;
             }
@@ -122,6 +128,7 @@ impl PlanExecution<'_> {
         let is_obstructed = |change: &Move| {
             under_way.get(&change.partition).is_some_and(|moving| moving.obstructs(&change.to))
         };
+
         for is_cancellation in [true, false] {
             let request: BTreeMap<_, _> = started
                 .iter()
@@ -137,6 +144,7 @@ impl PlanExecution<'_> {
                 report.failures.extend(failures(results));
             }
         }
+
         let mut directories: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
         for change in &started {
             for (node, directory) in
@@ -145,6 +153,7 @@ impl PlanExecution<'_> {
                 directories.entry(*node).or_default().insert(change.partition.clone(), directory.clone());
             }
         }
+
         let mut unmoved = BTreeSet::new();
         for (broker, moves) in directories {
             for (name, result) in self.client.move_replicas(broker, &moves).await? {
@@ -157,6 +166,7 @@ impl PlanExecution<'_> {
                 }
             }
         }
+
         started.retain(|change| change.from != change.to || !unmoved.contains(&change.partition));
         Ok(started)
     }
@@ -218,6 +228,7 @@ impl PlanExecution<'_> {
             let Some((broker, first)) = in_progress.first() else {
                 return Ok(());
             };
+
             let bytes = |sum: u64, (_, replica): &(NodeId, kr_client::admin::LogDirReplica)| {
                 sum.saturating_add(u64::try_from(replica.bytes).unwrap_or(0))
             };
@@ -228,8 +239,8 @@ impl PlanExecution<'_> {
                 first.partition,
                 counted(first.offset_lag.max(0), "record")
             );
-            let (label, done) =
-                ("moving replicas between log directories", in_progress.iter().fold(0, bytes));
+            let label = "moving replicas between log directories";
+            let done = in_progress.iter().fold(0, bytes);
             observer.notify(Event::Progress(StepProgress { label, done, total: 0, state }));
             self.pause().await?;
         }

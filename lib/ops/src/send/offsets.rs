@@ -62,20 +62,19 @@ async fn commit(client: &Client, group: &GroupOffsets, sent: &mut Sent) -> Resul
     if sent.values(results, |partition| Target::Offset(id.clone(), partition)).is_empty() {
         return Ok(());
     }
-    let committed =
-        match client.offsets_of_groups(&[(id.clone(), group.group_type)].into()).await.remove(id).transpose()
-        {
-            Ok(committed) => committed.unwrap_or_default(),
-            Err(error) => {
-                sent.failures.push((Target::Group(id.clone()), Failure::of(id, &error)));
-                return Ok(());
-            }
-        };
+
+    let mut by_group = client.offsets_of_groups(&[(id.clone(), group.group_type)].into()).await;
+    let committed = match by_group.remove(id).transpose() {
+        Ok(committed) => committed.unwrap_or_default(),
+        Err(error) => {
+            sent.failures.push((Target::Group(id.clone()), Failure::of(id, &error)));
+            return Ok(());
+        }
+    };
+
     for (partition, NewOffset { offset: new, .. }) in wanted {
-        let (found, target) = (
-            committed.get(&partition).map(|found| found.offset),
-            Target::Offset(id.clone(), partition.clone()),
-        );
+        let found = committed.get(&partition).map(|found| found.offset);
+        let target = Target::Offset(id.clone(), partition.clone());
         sent.verified.insert(target.clone(), found == Some(new));
         if found != Some(new) && sent.is_made(&target) {
             let found = found.map_or_else(|| "nothing".to_owned(), |offset| offset.to_string());
@@ -91,9 +90,11 @@ async fn commit(client: &Client, group: &GroupOffsets, sent: &mut Sent) -> Resul
 }
 
 async fn delete(client: &Client, group: &GroupOffsets, sent: &mut Sent) {
-    let (id, target) = (&group.group, |partition| Target::Offset(group.group.clone(), partition));
+    let id = &group.group;
+    let target = |partition| Target::Offset(group.group.clone(), partition);
     let deleted = group.offsets.iter().filter(|edit| edit.after.is_none()).map(|edit| edit.partition.clone());
     let partitions: Vec<_> = deleted.filter(|partition| sent.is_made(&target(partition.clone()))).collect();
+
     // Share groups delete whole topics.
     let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.to_string()).collect();
     let by_topic = match group.group_type {
@@ -107,6 +108,7 @@ async fn delete(client: &Client, group: &GroupOffsets, sent: &mut Sent) {
             Err(error) => Err(error),
         },
     };
+
     for partition in partitions {
         if let Some(error) =
             by_topic.as_ref().map_or_else(Some, |results| results.get(&*partition.topic)?.as_ref().err())

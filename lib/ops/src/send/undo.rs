@@ -38,6 +38,7 @@ pub fn of(
     let entries = |acls: &[Acl]| {
         acls.iter().filter(|acl| is_changed(&Target::Acl(Acl::clone(acl)))).map(AclEntry::from).collect()
     };
+
     Some(vec![match change {
         Change::CreateTopics(topics) => {
             let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
@@ -103,15 +104,16 @@ fn of_credentials(new: &[NewCredential], is_changed: IsChanged<'_>) -> Vec<UndoD
 }
 
 fn of_configs(changes: &[KeyChange], is_changed: IsChanged<'_>) -> Vec<UndoData> {
-    let (mut resources, mut secrets) = (BTreeMap::<&ConfigTarget, ConfigsBefore>::new(), Vec::new());
-    for change in changes
-        .iter()
-        .filter(|change| !change.is_idle() && is_changed(&Target::Configs(change.target.clone())))
-    {
+    let is_made =
+        |change: &&KeyChange| !change.is_idle() && is_changed(&Target::Configs(change.target.clone()));
+    let mut resources = BTreeMap::<&ConfigTarget, ConfigsBefore>::new();
+    let mut secrets = Vec::new();
+    for change in changes.iter().filter(is_made) {
         if change.is_sensitive {
             secrets.push(format!("{} of {}", change.key, change.target));
             continue;
         }
+
         let resource = resources.entry(&change.target).or_insert_with(|| {
             let (resource_type, name) = change.target.resource();
             ConfigsBefore { resource_type, name, before: BTreeMap::new(), after: BTreeMap::new() }
@@ -119,10 +121,9 @@ fn of_configs(changes: &[KeyChange], is_changed: IsChanged<'_>) -> Vec<UndoData>
         resource.before.insert(change.key.clone(), change.own_before.clone());
         resource.after.insert(change.key.clone(), change.own_after.clone());
     }
-    [UndoData::Configs { resources: resources.into_values().collect() }]
-        .into_iter()
-        .chain(lost(secrets))
-        .collect()
+
+    let configs = UndoData::Configs { resources: resources.into_values().collect() };
+    [configs].into_iter().chain(lost(secrets)).collect()
 }
 
 /// Returns the data to restore the previous replicas.
