@@ -77,11 +77,10 @@ impl Timer {
 
     /// Returns all timers that a member of a consumer or streams group may have, except its session timeout.
     pub(crate) fn of_consumer_member(group: &Arc<str>, member: &Arc<str>) -> [Self; 3] {
-        let (group, member) = (|| group.clone(), || member.clone());
         [
-            Self::Revocation { group: group(), member: member() },
-            Self::Rejoin { group: group(), member: member() },
-            Self::MemberSync { group: group(), member: member() },
+            Self::Revocation { group: group.clone(), member: member.clone() },
+            Self::Rejoin { group: group.clone(), member: member.clone() },
+            Self::MemberSync { group: group.clone(), member: member.clone() },
         ]
     }
 }

@@ -89,11 +89,13 @@ impl GroupShard {
             return self.end_eviction(id, now);
         };
         self.fx.timers.set(Timer::Eviction(id.clone()), now.mono + CHECK_INTERVAL);
+
         let is_over = eviction.deadline <= now.mono || group.is_empty();
         let mut has_held = |is_ready: bool, time: Duration| {
             eviction.ready_since = is_ready.then(|| eviction.ready_since.unwrap_or(now.mono));
             is_over || eviction.ready_since.is_some_and(|since| since + time <= now.mono)
         };
+
         match &eviction.stage {
             Stage::Waiting { spared } => {
                 let mut owners = if group.member_ids().len() > 1 { group.owners() } else { Vec::new() };
@@ -107,7 +109,8 @@ impl GroupShard {
                 self.remove_fenced(id, member, now);
             }
             Stage::Absent { .. } if has_held(group.is_stable(), STABLE_WITHOUT_MEMBER) => {
-                let (repeats, spared) = (eviction.repeats, group.member_ids());
+                let repeats = eviction.repeats;
+                let spared = group.member_ids();
                 self.end_eviction(id, now);
                 if repeats {
                     self.enter_stage(id, Stage::Waiting { spared }, now);
@@ -128,12 +131,14 @@ impl GroupShard {
         let id = request.group_id().unwrap_or_default();
         let is_classic = || matches!(self.groups.get(id), Some(Group::Classic(_)));
         let Some(eviction) = self.evictions.get_mut(id) else { return Some((request, caller)) };
+
         let activity = activity(&request, is_classic());
         let is_join_of = |member: &str| match activity {
             Activity::Rejoin(sender) => sender == member,
             Activity::Join => true,
             Activity::Own(..) | Activity::Other => false,
         };
+
         match (&mut eviction.stage, &activity) {
             (Stage::Fenced { member, has_noticed }, Activity::Own(sender, error)) if **member == **sender => {
                 *has_noticed = true;

@@ -93,8 +93,10 @@ impl GroupShard {
         if let Err(error) = self.check(&request) {
             return self.fx.reply(token, request.refuse(error, api_version));
         }
+
         let Some((request, caller)) = self.defer_request(request, caller, token, now) else { return };
         let Some((request, caller)) = self.apply_eviction(request, caller, token, now) else { return };
+
         let response = match request {
             GroupRequest::Join(request) => return self.join(&request, caller, waiter, now),
             GroupRequest::Sync(request) => return self.sync(&request, waiter, now),

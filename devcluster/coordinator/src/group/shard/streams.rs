@@ -49,10 +49,12 @@ impl GroupShard {
         now: Now,
     ) -> Result<(Draft, Answer), Refusal> {
         request_check::check(request)?;
+
         let id: Arc<str> = request.group_id.as_str().into();
         let member_id: Arc<str> = request.member_id.as_str().into();
         let mut draft = self.open_group(&id, request.member_epoch == JOIN)?;
         let instance_id = request.instance_id.as_deref();
+
         if matches!(request.member_epoch, LEAVE | STATIC_MEMBER_LEFT) {
             let member = draft.group.leaving_member(&member_id, instance_id)?;
             if request.shutdown_application {
@@ -68,12 +70,14 @@ impl GroupShard {
                 .with_status(Some(Vec::new()));
             return Ok((draft, (response, Vec::new())));
         }
+
         draft.group.check_room(&member_id, instance_id, self.fx.config.streams.max_size)?;
         let context = self.group_context(self.streams_settings(&id), now);
         let delay = context.settings.initial_rebalance_delay;
         let starts_delay = draft.group.is_empty() && !delay.is_zero();
         let timer = Timer::FirstAssignment(id.clone());
         let is_delayed = starts_delay || self.fx.timers.is_set(&timer);
+
         let mut request = Cow::Borrowed(request);
         if mutant!(self.fx.config, task_release_not_awaited) {
             let request = request.to_mut();
@@ -82,6 +86,7 @@ impl GroupShard {
             request.warmup_tasks = Some(Vec::new());
         }
         let answer = heartbeat(&mut draft, &request, caller, &context, is_delayed)?;
+
         if starts_delay {
             self.fx.timers.set_if_absent(timer, now.mono + delay);
         }

@@ -56,12 +56,16 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
     if partitions.is_empty() {
         return;
     }
-    let readers = members.len().div_ceil(partitions.len());
-    let slots = readers * partitions.len();
+
+    let readers_per_partition = members.len().div_ceil(partitions.len());
+    let slots = readers_per_partition * partitions.len();
     let quota = |index: usize| {
         (slots * (index + 1)).div_ceil(members.len()) - (slots * index).div_ceil(members.len())
     };
-    let mut free: BTreeMap<TopicPartition, usize> = partitions.iter().map(|at| (*at, readers)).collect();
+
+    // Members keep their previous partitions, up to their quota.
+    let mut free: BTreeMap<TopicPartition, usize> =
+        partitions.iter().map(|at| (*at, readers_per_partition)).collect();
     let mut assigned: Vec<BTreeSet<TopicPartition>> = Vec::new();
     for (index, member) in members.iter().enumerate() {
         let previous = member.previous.iter().flat_map(|(topic, set)| set.iter().map(|at| (*topic, *at)));
@@ -76,6 +80,8 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
         }
         assigned.push(kept);
     }
+
+    // The remaining slots go to the members below their quota, in turn.
     let mut unfilled: VecDeque<usize> =
         (0..members.len()).filter(|index| assigned[*index].len() < quota(*index)).collect();
     for (at, slots) in free {
@@ -93,6 +99,7 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
             }
         }
     }
+
     for (member, assigned) in members.iter().zip(assigned) {
         let target = targets.entry(member.id.clone()).or_default();
         for (topic, partition) in assigned {

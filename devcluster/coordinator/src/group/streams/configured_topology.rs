@@ -96,6 +96,7 @@ impl ConfiguredTopology {
             let detail = format!("Source topics {} are missing.", summary(missing));
             return Err(TopicProblem::Unready(Problem::new(status::MISSING_SOURCE_TOPICS, detail)));
         }
+
         let counts = PartitionCounts::decide(topology, cluster)?;
         let mut configured = Self::default();
         for subtopology in &topology.subtopologies {
@@ -110,6 +111,7 @@ impl ConfiguredTopology {
                 configured.add_internal_topic(topic, counts.expected(topic), cluster)?;
             }
         }
+
         if !configured.missing.is_empty() {
             let names = summary(configured.missing.iter().map(|topic| topic.name.as_str()));
             let detail = format!("Internal topics are missing: {names}");

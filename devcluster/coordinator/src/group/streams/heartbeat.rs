@@ -126,7 +126,8 @@ fn update(member: &mut StreamsMember, request: &StreamsGroupHeartbeatRequest, ca
 
 /// Returns whether a change of a static member requires a new assignment.
 fn is_relevant(before: &StreamsMember, member: &StreamsMember) -> bool {
-    let (old, new) = (&before.metadata, &member.metadata);
+    let old = &before.metadata;
+    let new = &member.metadata;
     (old.topology_epoch, &old.rack_id, &old.client_tags, &old.process_id)
         != (new.topology_epoch, &new.rack_id, &new.client_tags, &new.process_id)
 }
@@ -250,6 +251,7 @@ fn respond_to(
         .with_heartbeat_interval_ms(millis(context.settings.times.heartbeat_interval))
         .with_task_offset_interval_ms(TASK_OFFSET_INTERVAL_MS)
         .with_acceptable_recovery_lag(ACCEPTABLE_RECOVERY_LAG);
+
     let tasks_changed = member.assigned != before.assigned;
     let missed_tasks = owned.is_some_and(|owned| *owned != member.assigned.without_epochs());
     if request.member_epoch == JOIN || tasks_changed || missed_tasks {
@@ -257,8 +259,9 @@ fn respond_to(
         response.standby_tasks = Some(respond(&member.assigned.standby));
         response.warmup_tasks = Some(respond(&member.assigned.warmup));
     }
+
     let endpoint = &member.metadata.user_endpoint;
-    if *endpoint != before.metadata.user_endpoint || tasks_changed && endpoint.is_some() {
+    if *endpoint != before.metadata.user_endpoint || (tasks_changed && endpoint.is_some()) {
         Arc::make_mut(&mut draft.group).protocol_state.unrecorded.endpoint_epoch += 1;
     }
     let endpoint_epoch = draft.group.protocol_state.unrecorded.endpoint_epoch;

@@ -70,8 +70,10 @@ impl<'a> PartitionCounts<'a> {
         let sources = topology.subtopologies.iter().flat_map(|s| &s.repartition_source_topics);
         let fixed = sources.clone().filter(|topic| topic.partitions != 0);
         self.decided.extend(fixed.map(|topic| (topic.name.as_str(), topic.partitions)));
+
         loop {
-            let (mut is_complete, mut has_progress) = (true, false);
+            let mut is_complete = true;
+            let mut has_progress = false;
             for subtopology in &topology.subtopologies {
                 for sink in &subtopology.repartition_sink_topics {
                     if self.decided.contains_key(sink.as_str()) {
@@ -86,6 +88,7 @@ impl<'a> PartitionCounts<'a> {
                     }
                 }
             }
+
             if is_complete {
                 break;
             }
@@ -93,6 +96,7 @@ impl<'a> PartitionCounts<'a> {
                 return Err(invalid("repartition topics depend on each other in a cycle".to_owned()));
             }
         }
+
         match sources.clone().find(|topic| !self.decided.contains_key(topic.name.as_str())) {
             Some(topic) => Err(invalid(format!("no subtopology writes repartition topic {}", topic.name))),
             None => Ok(()),

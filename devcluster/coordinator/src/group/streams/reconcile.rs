@@ -64,7 +64,8 @@ impl Reconciliation<'_> {
     }
 
     fn step(&self, member: &StreamsMember, epoch: i32) -> StreamsMember {
-        let (had, target) = (&member.assigned, self.target);
+        let had = &member.assigned;
+        let target = self.target;
         let mut next = member.clone();
         next.previous_epoch = member.epoch;
         next.assigned.active.retain(|task, _| target.active.contains(task));
@@ -92,11 +93,13 @@ impl Reconciliation<'_> {
             self.keep_until_active(had, &mut next);
             return next;
         }
+
         next.epoch = self.target_epoch;
         next.pending_revocation = AssignedTasks::default();
-        next.state = match self.assign_free_tasks(&mut next.assigned) {
-            true => MemberState::Stable,
-            false => MemberState::Unreleased,
+        next.state = if self.assign_free_tasks(&mut next.assigned) {
+            MemberState::Stable
+        } else {
+            MemberState::Unreleased
         };
         self.keep_until_active(had, &mut next);
         next

@@ -14,22 +14,22 @@ fn invalid(message: impl Into<String>) -> Result<(), Refusal> {
 
 /// Checks the fields of a request against each other.
 pub(crate) fn check(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusal> {
-    let is_blank = |text: &str| text.trim().is_empty();
     let has_regex = |subtopology: &Subtopology| !subtopology.source_topic_regex.is_empty();
     if request.topology.as_ref().is_some_and(|topology| topology.subtopologies.iter().any(has_regex)) {
         return invalid("regular expressions for source topics are not supported yet");
     }
+
     for (name, text) in [
         ("member id", Some(request.member_id.as_str())),
         ("group id", Some(request.group_id.as_str())),
         ("instance id", request.instance_id.as_deref()),
         ("rack id", request.rack_id.as_deref()),
     ] {
-        if text.is_some_and(is_blank) {
+        if text.is_some_and(|text| text.trim().is_empty()) {
             return invalid(format!("{name} is empty"));
         }
     }
-    let tasks = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
+
     match request.member_epoch {
         JOIN => check_joining(request)?,
         STATIC_MEMBER_LEFT if request.instance_id.is_none() => {
@@ -39,6 +39,8 @@ pub(crate) fn check(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusa
         _ if request.topology.is_some() => return invalid("only a member that joins can send a topology"),
         _ => {}
     }
+
+    let tasks = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
     if tasks.iter().any(|tasks| tasks.is_some()) && tasks.iter().any(|tasks| tasks.is_none()) {
         return invalid("a member must report all types of tasks or none");
     }

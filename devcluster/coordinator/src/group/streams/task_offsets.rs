@@ -38,7 +38,8 @@ impl TaskOffsets {
 fn by_task(offsets: &[TaskOffset]) -> Result<BTreeMap<TaskId, i64>, Refusal> {
     let mut known = BTreeMap::new();
     for offset in offsets {
-        let (subtopology, partition) = (&offset.subtopology_id, offset.partition);
+        let subtopology = &offset.subtopology_id;
+        let partition = offset.partition;
         let task = TaskId { subtopology: subtopology.as_str().into(), partition: PartitionId(partition) };
         if known.insert(task, offset.offset).is_some() {
             let message = format!("task {subtopology}_{partition} has two offsets");

@@ -20,6 +20,7 @@ impl GroupShard {
             let message = format!("classic group {id} cannot become a consumer group: {why}");
             Err(Refusal::new(ErrorCode::GROUP_ID_NOT_FOUND, message))
         };
+
         let Some(Group::Classic(group)) = self.groups.get_mut(id) else { return refuse("it does not exist") };
         let config = &self.fx.config.consumer;
         if !config.migration.allows_upgrade() {
@@ -31,16 +32,19 @@ impl GroupShard {
         if group.members().count() > config.max_size {
             return refuse("it has more members than group.consumer.max.size");
         }
+
         let upgraded = match converted(group, &self.cluster) {
             Ok(Some(upgraded)) => upgraded,
             Ok(None) => return refuse("its assignor keeps data that would be lost"),
             Err(_) => return refuse("a member's subscription or assignment cannot be read"),
         };
+
         // Members that wait for the classic rebalance rejoin and then find a consumer group.
         group.refuse_all(ErrorCode::REBALANCE_IN_PROGRESS, &mut self.fx);
         for member in group.members() {
             self.fx.start_session(id, &member.id, member.session_timeout, now.mono);
         }
+
         let mut draft = Draft::new(id.clone(), Arc::new(ConsumerGroup::default()));
         draft.records.push(classic::deletion(id));
         draft.write_group(&upgraded);

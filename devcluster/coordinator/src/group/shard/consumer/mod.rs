@@ -52,6 +52,7 @@ impl GroupShard {
         now: Now,
     ) -> Result<(Draft, ConsumerGroupHeartbeatResponse), Refusal> {
         request_check::check(request, caller.api_version, &self.fx.config.consumer.assignors)?;
+
         let id: Arc<str> = request.group_id.as_str().into();
         let member_id: Arc<str> = match request.member_id.as_str() {
             "" => uuid_text(self.fx.uuid()).into(),
@@ -59,6 +60,7 @@ impl GroupShard {
         };
         let mut draft = self.open_consumer_group(&id, request.member_epoch == JOIN, now)?;
         let context = self.group_context(self.consumer_settings(&id), now);
+
         if matches!(request.member_epoch, LEAVE | STATIC_MEMBER_LEFT) {
             let member = draft.group.leaving_member(&member_id, request.instance_id.as_deref())?;
             match request.member_epoch {
@@ -70,8 +72,10 @@ impl GroupShard {
                 .with_member_epoch(request.member_epoch);
             return Ok((draft, response));
         }
+
         let max_size = self.fx.config.consumer.max_size;
         draft.group.check_room(&member_id, request.instance_id.as_deref(), max_size)?;
+
         let mut request = Cow::Borrowed(request);
         if mutant!(self.fx.config, revocation_not_awaited) {
             request.to_mut().topic_partitions = Some(Vec::new());

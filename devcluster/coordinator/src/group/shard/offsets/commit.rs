@@ -40,6 +40,7 @@ impl GroupShard {
             let response = offset_commit_error(&request.topics, error);
             return self.fx.reply(token, GroupResponse::OffsetCommit(response));
         }
+
         let group: Arc<str> = request.group_id.as_str().into();
         let mut response = offset_commit_error(&request.topics, ErrorCode::NONE);
         let mut changes = Vec::new();
@@ -49,9 +50,11 @@ impl GroupShard {
                 let error = self.check_metadata(partition);
                 answer.error_code = error.0;
                 if error.is_ok() {
-                    let (group, topic_name) = (group.clone(), name.clone());
-                    let at = PartitionId(partition.partition_index);
-                    let key = OffsetKey { group, topic: topic_name, partition: at };
+                    let key = OffsetKey {
+                        group: group.clone(),
+                        topic: name.clone(),
+                        partition: PartitionId(partition.partition_index),
+                    };
                     changes.push((key, Some(value(request, topic, partition, now))));
                 }
             }
@@ -59,14 +62,15 @@ impl GroupShard {
         if changes.is_empty() {
             return self.fx.reply(token, GroupResponse::OffsetCommit(response));
         }
+
         let records = changes.iter().map(|(key, value)| key.record(value.clone())).collect();
-        let waiting = match mutant!(self.fx.config, commit_answered_early) {
-            true => {
-                self.fx.reply(token, GroupResponse::OffsetCommit(response));
-                Completion::Nothing
-            }
-            false => Completion::OffsetCommit(token, response),
+        let waiting = if mutant!(self.fx.config, commit_answered_early) {
+            self.fx.reply(token, GroupResponse::OffsetCommit(response));
+            Completion::Nothing
+        } else {
+            Completion::OffsetCommit(token, response)
         };
+
         match producer {
             Some(producer) => {
                 let append = self.fx.append_in_transaction(producer, records, waiting, now);
@@ -91,17 +95,20 @@ impl GroupShard {
         let id: Arc<str> = request.group_id.as_str().into();
         let generation = request.generation_id_or_member_epoch;
         let instance_id = request.group_instance_id.as_deref();
+
         match self.groups.get(&id) {
             Some(Group::Classic(group)) => {
-                let checked = match is_transactional {
-                    true => group.check_txn_commit(&request.member_id, instance_id, generation),
-                    false => group.check_commit(&request.member_id, instance_id, generation),
+                let checked = if is_transactional {
+                    group.check_txn_commit(&request.member_id, instance_id, generation)
+                } else {
+                    group.check_commit(&request.member_id, instance_id, generation)
                 };
                 if !(mutant!(self.fx.config, commit_ignores_generation)
                     && checked == Err(ErrorCode::ILLEGAL_GENERATION))
                 {
                     checked?;
                 }
+
                 if !is_transactional
                     && let Phase::Stable { .. } | Phase::PreparingRebalance { .. } = group.phase()
                 {

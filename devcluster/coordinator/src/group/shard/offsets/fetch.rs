@@ -21,7 +21,8 @@ impl GroupShard {
         request: &OffsetFetchRequestGroup,
         require_stable: bool,
     ) -> OffsetFetchResponseGroup {
-        let (member, epoch) = (request.member_id.as_deref(), request.member_epoch);
+        let member = request.member_id.as_deref();
+        let epoch = request.member_epoch;
         let checked = match self.groups.get(request.group_id.as_str()) {
             Some(Group::Consumer(group)) => group.check_fetch(member, epoch),
             Some(Group::Streams(group)) => group.check_fetch(member, epoch),
@@ -31,6 +32,7 @@ impl GroupShard {
             let refused = OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone());
             return refused.with_error_code(error.0);
         }
+
         let topics = match &request.topics {
             Some(topics) => self.fetch_topics(&request.group_id, topics, require_stable),
             None => self.fetch_all(&request.group_id, require_stable),

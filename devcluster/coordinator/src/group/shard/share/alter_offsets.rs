@@ -43,6 +43,7 @@ impl GroupShard {
                 return self.fx.reply(token, GroupResponse::AlterShareOffsets(response));
             }
         };
+
         let cluster = Arc::clone(&self.cluster);
         let mut responses = Vec::new();
         let mut requests = Vec::new();
@@ -56,10 +57,12 @@ impl GroupShard {
                 reset.push((known, existing.map(|at| PartitionId(at.partition_index)).collect()));
             }
         }
+
         let response = AlterShareGroupOffsetsResponse::default().with_responses(responses);
         if requests.is_empty() {
             return self.fx.reply(token, GroupResponse::AlterShareOffsets(response));
         }
+
         draft.change_state(|state| {
             for (topic, partitions) in reset {
                 state.initialize(topic.id, &topic.name, partitions);

@@ -32,6 +32,7 @@ impl GroupShard {
         if let Some(change) = self.changes.get_mut(&call.group) {
             return change.defer(Deferred::ShareState(id, results));
         }
+
         let Some((call, _)) = self.share_calls.open.remove(&id) else { return };
         let ShareCall { group, purpose, requests } = call;
         match purpose {

@@ -38,6 +38,7 @@ impl GroupShard {
                 return self.fx.reply(token, GroupResponse::DeleteShareOffsets(response));
             }
         };
+
         let cluster = Arc::clone(&self.cluster);
         let mut responses = Vec::new();
         let mut to_delete = Partitions::new();
@@ -47,10 +48,12 @@ impl GroupShard {
             responses.push(response(&topic.topic_name, known, state.is_some()));
             to_delete.extend(known.map(|known| known.id).zip(state));
         }
+
         let response = DeleteShareGroupOffsetsResponse::default().with_responses(responses);
         if to_delete.is_empty() {
             return self.fx.reply(token, GroupResponse::DeleteShareOffsets(response));
         }
+
         draft.change_state(|state| to_delete.keys().for_each(|topic| state.delete(*topic)));
         let requests = delete_requests(&id, &to_delete);
         let call = ShareCall { group: id, requests, purpose: Purpose::DeleteOffsets(token, response) };
@@ -110,9 +113,11 @@ fn response(
     known: Option<&TopicMetadata>,
     has_state: bool,
 ) -> DeleteShareGroupOffsetsResponseTopic {
-    let mut topic = DeleteShareGroupOffsetsResponseTopic::default()
-        .with_topic_name(name.clone())
-        .with_topic_id(known.filter(|_| has_state).map(|known| known.id.0).unwrap_or_default());
+    let mut topic = DeleteShareGroupOffsetsResponseTopic::default().with_topic_name(name.clone());
+    if has_state && let Some(known) = known {
+        topic.topic_id = known.id.0;
+    }
+
     let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     match (known, has_state) {
         (_, true) => {}
