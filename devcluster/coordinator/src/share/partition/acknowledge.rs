@@ -124,21 +124,24 @@ impl SharePartition {
         now: Mono,
     ) -> Result<Option<UpdateId>, AcknowledgeError> {
         self.tick(config, now);
+
         let start = self.start;
         let unfinished = acknowledgements.iter().filter(|batch| batch.last >= start);
         let runs: Vec<_> = unfinished.flat_map(|batch| batch.runs(start)).collect();
-        for (first, end, what) in &runs {
+        for (first, end, kind) in &runs {
             self.check_acquired(member, *first, *end)?;
-            if *what == AcknowledgeType::Renew && !config.allows_renewal {
+            if *kind == AcknowledgeType::Renew && !config.allows_renewal {
                 return Err(AcknowledgeError::NoRenewal);
             }
         }
-        let (update, mut changes) = (self.new_update(), Vec::new());
-        for (first, end, what) in runs {
+
+        let update = self.new_update();
+        let mut changes = Vec::new();
+        for (first, end, kind) in runs {
             for (first, range) in self.between(first, end) {
                 let RecordState::Acquired(lock) = &range.state else { continue };
                 let mut lock = lock.clone();
-                let to = match what {
+                let to = match kind {
                     AcknowledgeType::Accept => DeliveryState::Acknowledged,
                     AcknowledgeType::Release => config.released(range.deliveries),
                     AcknowledgeType::Reject => config.discarded(DeadLetterCause::Rejected),
@@ -154,13 +157,17 @@ impl SharePartition {
                 changes.push(Change { first, end: range.end, state: to, deliveries });
             }
         }
+
         // Records below the start offset are finished, but a new leader delivers them again unless that is saved.
         let is_dropped = |batch: &Acknowledgement| batch.first < start && batch.last >= self.saved_start;
         if changes.is_empty() && !acknowledgements.iter().any(is_dropped) {
             return Ok(None);
         }
         self.unwritten.push_back(Update { id: Some(update), changes });
-        Ok(Some(update).filter(|_| !mutant!(config, share_acknowledged_early)))
+        if mutant!(config, share_acknowledged_early) {
+            return Ok(None);
+        }
+        Ok(Some(update))
     }
 
     /// Checks that a member has locked all records between two offsets.

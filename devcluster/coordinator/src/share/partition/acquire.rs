@@ -87,6 +87,7 @@ impl SharePartition {
         let Some(mut acquisition) = self.begin_acquisition(request, fetched, config, now) else {
             return Vec::new();
         };
+
         for batch in fetched {
             if acquisition.is_full(at) || at >= acquisition.below {
                 break;
@@ -94,15 +95,18 @@ impl SharePartition {
             if batch.end <= at {
                 continue;
             }
+
             // Compaction has removed the records before the batch.
             self.skip(at, batch.first.min(acquisition.below));
             at = at.max(batch.first);
-            match batch.is_aborted {
-                true => self.skip(at, batch.end.min(acquisition.below)),
-                false => self.acquire_between(at, batch.end, &mut acquisition),
+            if batch.is_aborted {
+                self.skip(at, batch.end.min(acquisition.below));
+            } else {
+                self.acquire_between(at, batch.end, &mut acquisition);
             }
             at = batch.end;
         }
+
         self.advance_start();
         if !acquisition.acquired.is_empty() {
             let until = acquisition.lock.until;
@@ -165,7 +169,9 @@ impl SharePartition {
                 at = until;
                 continue;
             };
-            let (range_end, deliveries) = (range.end, range.deliveries);
+
+            let range_end = range.end;
+            let deliveries = range.deliveries;
             let mut is_available = matches!(range.state, RecordState::Available);
             if mutant!(acquisition.config, share_locks_ignored) {
                 is_available |= matches!(range.state, RecordState::Acquired(_));
@@ -174,6 +180,7 @@ impl SharePartition {
                 at = range_end;
                 continue;
             }
+
             if !acquisition.throttle(deliveries, range.batch_len, range_end) {
                 return;
             }

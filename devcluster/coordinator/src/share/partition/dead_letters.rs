@@ -55,8 +55,12 @@ impl SharePartition {
         for (first, range) in self.between(letters.first, letters.end) {
             if range.state == RecordState::Archiving {
                 range.state = RecordState::Archived;
-                let (end, deliveries) = (range.end, range.deliveries);
-                changes.push(Change { first, end, state: DeliveryState::Archived, deliveries });
+                changes.push(Change {
+                    first,
+                    end: range.end,
+                    state: DeliveryState::Archived,
+                    deliveries: range.deliveries,
+                });
             }
         }
         if !changes.is_empty() {
@@ -74,7 +78,8 @@ impl SharePartition {
             if range.state != RecordState::Archiving {
                 continue;
             }
-            let (end, deliveries) = (range.end, range.deliveries);
+            let end = range.end;
+            let deliveries = range.deliveries;
             match letters.last_mut() {
                 Some(last) if (last.end, last.deliveries, last.cause) == (first, deliveries, cause) => {
                     last.end = end;

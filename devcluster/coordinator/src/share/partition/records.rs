@@ -127,9 +127,12 @@ impl SharePartition {
     pub(super) fn restore(&mut self, batch: &StateBatch, log_end: Offset, config: &ShareConfig) {
         let first = batch.first_offset.max(self.end).min(log_end);
         let end = Offset(batch.last_offset.0.saturating_add(1)).min(log_end);
+        if first >= end {
+            return;
+        }
+
         let deliveries = batch.delivery_count;
-        let state = DeliveryState::from_wire(batch.delivery_state, deliveries, config);
-        let Some(state) = state.filter(|_| first < end) else { return };
+        let Some(state) = DeliveryState::from_wire(batch.delivery_state, deliveries, config) else { return };
         self.append(first, 0, RecordState::Available);
         self.append(end, deliveries, state.into());
         self.add_dead_letters(&Change { first, end, state, deliveries });

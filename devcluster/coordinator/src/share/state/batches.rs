@@ -23,12 +23,14 @@ pub(super) fn merge(old: &[StateBatch], new: &[StateBatch], start: Option<Offset
     if batches.len() < 2 {
         return batches;
     }
+
     let mut changes = BTreeMap::<Offset, Vec<(Priority, i32)>>::new();
     for batch in batches.iter().filter(|batch| batch.first_offset <= batch.last_offset) {
         let priority = (batch.delivery_count, batch.delivery_state);
         changes.entry(batch.first_offset).or_default().push((priority, 1));
         changes.entry(batch.last_offset + 1).or_default().push((priority, -1));
     }
+
     let mut merged = Vec::new();
     // Number of batches that contain the current offset, by priority.
     let mut open = BTreeMap::<Priority, i32>::new();
@@ -37,9 +39,9 @@ pub(super) fn merge(old: &[StateBatch], new: &[StateBatch], start: Option<Offset
         if let Some((priority, _)) = open.last_key_value() {
             push(&mut merged, from, offset, *priority);
         }
-        for (priority, by) in changes {
+        for (priority, delta) in changes {
             let count = open.entry(priority).or_default();
-            *count += by;
+            *count += delta;
             if *count == 0 {
                 open.remove(&priority);
             }

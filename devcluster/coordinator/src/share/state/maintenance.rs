@@ -42,13 +42,18 @@ impl ShareStateShard {
     pub(super) fn snapshot_cold_states(&mut self, now: Now) {
         let interval = self.config.cold_snapshot_interval.max(MIN_INTERVAL);
         self.timers.set(ShareStateTimer::ColdSnapshots, now.mono + interval);
+
         let states = self.entries.values().filter_map(|entry| entry.state.as_ref());
         if states.clone().all(|state| state.current.create_timestamp != state.current.write_timestamp) {
             return;
         }
+
         let age = i64::try_from(interval.as_millis()).unwrap_or(i64::MAX);
-        let next = |(key, entry): (&SharePartitionKey, &Entry)| {
-            let current = &entry.state.as_ref().filter(|_| entry.change.is_none())?.current;
+        let snapshot_if_cold = |(key, entry): (&SharePartitionKey, &Entry)| {
+            if entry.change.is_some() {
+                return None;
+            }
+            let current = &entry.state.as_ref()?.current;
             let is_cold = now.wall_ms.saturating_sub(current.write_timestamp) >= age;
             let snapshot = ShareSnapshotValue {
                 snapshot_epoch: current.snapshot_epoch + 1,
@@ -57,7 +62,7 @@ impl ShareStateShard {
             };
             is_cold.then(|| ShareRecord::Snapshot(key.clone(), Some(snapshot)))
         };
-        let records: Vec<ShareRecord> = self.entries.iter().filter_map(next).collect();
+        let records: Vec<ShareRecord> = self.entries.iter().filter_map(snapshot_if_cold).collect();
         for records in records.chunks(SNAPSHOTS_PER_APPEND) {
             self.append(records.to_vec());
         }

@@ -49,6 +49,7 @@ impl PartitionState {
             delivery_complete_count,
             state_batches,
         } = update;
+
         let Some(mut state) = before else {
             let current = ShareSnapshotValue {
                 snapshot_epoch,
@@ -66,6 +67,7 @@ impl PartitionState {
                 snapshot_at: None,
             };
         };
+
         let current = &mut state.current;
         current.start_offset = start_offset.or(current.start_offset);
         current.delivery_complete_count = delivery_complete_count;

@@ -36,6 +36,7 @@ pub(super) fn decide(
     if key.partition.0 >= facts.partitions {
         return Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
     }
+
     Ok(match (&request.action, state) {
         (ShareStateAction::Initialize { state_epoch, start_offset }, state) => {
             (ShareStateResponse::Done, initialize(key, state, *state_epoch, *start_offset, facts))

@@ -186,6 +186,7 @@ impl ShareStateShard {
                 }
                 return;
             };
+
             let (token, request, partitions) = match work {
                 Work::Request { token, request, partitions } => (token, request, partitions),
                 Work::Purge => {
@@ -195,6 +196,7 @@ impl ShareStateShard {
                     continue;
                 }
             };
+
             let updates_per_snapshot = self.config.updates_per_snapshot;
             let facts = Facts { partitions, wall_ms: now.wall_ms, updates_per_snapshot };
             match rules::decide(entry.state.as_ref(), &request, facts) {
