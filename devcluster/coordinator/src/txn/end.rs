@@ -59,17 +59,19 @@ fn end_with_bump(
     spare: &mut Option<ProducerId>,
     now: Now,
 ) -> Result<End, ErrorCode> {
-    let (ours, theirs) = (current.producer, request.producer);
+    let ours = current.producer;
+    let theirs = request.producer;
     // The client may retry a request that has already taken effect. Since then, the epoch or even the producer id has
     // changed.
     let after_rotation = Some(theirs.id) == current.previous_id
         && theirs.id != ours.id
         && theirs.is_exhausted()
         && ours.epoch == 0;
-    let is_repeated = after_rotation || theirs.id == ours.id && theirs.bumped().epoch == ours.epoch;
+    let is_repeated = after_rotation || (theirs.id == ours.id && theirs.bumped().epoch == ours.epoch);
     if ours.id != theirs.id && !after_rotation {
         return Err(ErrorCode::INVALID_PRODUCER_ID_MAPPING);
     }
+
     let is_current = theirs == ours;
     let is_valid = match current.state {
         State::Empty | State::Ongoing => is_current,
@@ -79,6 +81,7 @@ fn end_with_bump(
     if !is_valid {
         return Err(ErrorCode::PRODUCER_FENCED);
     }
+
     match (current.state, request.ending) {
         (State::Ongoing, _) => prepare(current, request, spare, now),
         (State::Prepare(ending), asked) if ending == asked => Err(ErrorCode::CONCURRENT_TRANSACTIONS),

@@ -71,6 +71,7 @@ impl TxnShard {
         if !is_current || !entry.unmarked.contains(partition) {
             return;
         }
+
         match result {
             // The partition has records with a later epoch, so the transaction has already ended there.
             Ok(()) | Err(ErrorCode::INVALID_PRODUCER_EPOCH) => {
@@ -95,8 +96,12 @@ impl TxnShard {
         if entry.unmarked.is_empty() {
             return self.write_markers(id, now);
         }
+
         let partitions = std::mem::take(&mut entry.failed);
-        let Some(current) = entry.current.as_ref().filter(|_| !partitions.is_empty()) else { return };
+        if partitions.is_empty() {
+            return;
+        }
+        let Some(current) = &entry.current else { return };
         let State::Prepare(ending) = current.state else { return };
         self.outputs.push_back(TxnOutput::WriteMarkers(Markers {
             transactional_id: id.to_string(),
