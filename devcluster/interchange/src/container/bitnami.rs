@@ -98,30 +98,36 @@ pub(super) fn take_certificates(
     defaults: &mut Properties,
 ) -> Result<(), InterchangeError> {
     let listeners = listeners_with(settings, "SSL");
+    if listeners.is_empty() {
+        return Ok(());
+    }
+
     let find = |name: &str| config_file(image, &format!("certs/kafka.{name}"));
     let is_pem = variables.get("KAFKA_TLS_TYPE").is_some_and(|kind| kind.eq_ignore_ascii_case("PEM"));
     let extension = if is_pem { "pem" } else { "jks" };
-    let Some(key_store) = find(&format!("keystore.{extension}")).filter(|_| !listeners.is_empty()) else {
-        return Ok(());
-    };
+    let Some(key_store) = find(&format!("keystore.{extension}")) else { return Ok(()) };
     variables.remove("KAFKA_TLS_TYPE");
+
     let mut set = |key: &str, value: &str| defaults.set(key, value, None);
-    match find("keystore.key").filter(|_| is_pem) {
+    let pem_key = if is_pem { find("keystore.key") } else { None };
+    match pem_key {
         Some(key) => {
             set("ssl.keystore.key", &read(&key)?);
             set("ssl.keystore.certificate.chain", &read(&key_store)?);
         }
         None => set("ssl.keystore.location", &key_store.display().to_string()),
     }
+
     let trust_store = variables.remove("KAFKA_TLS_TRUSTSTORE_FILE").map(PathBuf::from);
     if let Some(path) = trust_store.or_else(|| find(&format!("truststore.{extension}"))) {
         set("ssl.truststore.location", &path.display().to_string());
     }
     if let Some(password) = take(variables, "KAFKA_CERTIFICATE_PASSWORD")? {
-        ["key", "keystore", "truststore"]
-            .iter()
-            .for_each(|store| set(&format!("ssl.{store}.password"), &password));
+        for store in ["key", "keystore", "truststore"] {
+            set(&format!("ssl.{store}.password"), &password);
+        }
     }
+
     set("ssl.client.auth", variables.remove("KAFKA_TLS_CLIENT_AUTH").as_deref().unwrap_or("required"));
     for listener in listeners {
         if let Some(choice) = variables.remove(&format!("KAFKA_TLS_{}_CLIENT_AUTH", listener.to_uppercase()))

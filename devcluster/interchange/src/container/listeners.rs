@@ -30,14 +30,18 @@ pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is
             port.map_or(BROKER_PORT.to_string(), str::to_owned)
         )
     };
-    let (host, port) = (value("host.name"), value("port"));
-    let (public_host, public_port) = (value("advertised.host.name"), value("advertised.port"));
-    let has_own_default = matches!(vendor, Vendor::Bitnami | Vendor::Debezium);
+
+    let host = value("host.name");
+    let port = value("port");
+    let public_host = value("advertised.host.name");
+    let public_port = value("advertised.port");
+
     let has_default_name =
         matches!(given.listeners(LISTENERS)[..], [] | [Listener { name: "PLAINTEXT", .. }]);
     if !has_default_name {
         return;
     }
+
     if given.get(ADVERTISED).is_none() && public_host.or(public_port).is_some() {
         let bound = given.listeners(LISTENERS).first().map(|listener| listener.port.to_string());
         settings.set(
@@ -47,6 +51,8 @@ pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is
         );
         ["advertised.host.name", "advertised.port"].iter().for_each(|key| settings.remove(key));
     }
+
+    let has_own_default = matches!(vendor, Vendor::Bitnami | Vendor::Debezium);
     let is_missing = given.get(LISTENERS).is_none() && host.or(port).or(settings.get(ADVERTISED)).is_some();
     if is_missing || (has_own_default && (is_derived || given.get(LISTENERS).is_none())) {
         settings.set(LISTENERS, &address(host, port), None);
@@ -121,7 +127,8 @@ fn is_local(listener: &Listener<'_>) -> bool {
 /// Refuses listeners whose ports are too close together for this number of brokers.
 fn check_port_ranges(listeners: &[Listener<'_>], brokers: u32) -> Result<(), InterchangeError> {
     for listener in listeners.iter().filter(|listener| listener.port != 0) {
-        let (first, name) = (u32::from(listener.port), listener.name);
+        let first = u32::from(listener.port);
+        let name = listener.name;
         let following = first + 1..first.saturating_add(brokers);
         if let Some(other) = listeners.iter().find(|other| following.contains(&other.port.into())) {
             let last = following.end - 1;

@@ -85,12 +85,14 @@ impl Container {
         if vendor == Vendor::Debezium {
             variables::add_prefixes(&mut variables);
         }
+
         let mut of_files = Properties::parse("the container", b"");
         for path in files {
             let file = SettingsFile::read(path).and_then(Properties::of_file);
             let file = file.map_err(|error| InterchangeError::at("read", path)(error.source))?;
             file.entries().for_each(|(key, value)| of_files.set(key, value, None));
         }
+
         let of_options = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options));
         // Bitnami's image generates this file from the variables, unless one is mounted.
         let of_options = of_options.filter(|path| !path.ends_with("bitnami/kafka/config/kafka_jaas.conf"));
@@ -100,7 +102,8 @@ impl Container {
         let mut left = variables.clone();
         left.remove(NEW_CLUSTER_ID);
         let topics = topics::take(&mut left, &mut notes);
-        let (mut settings, mut credentials) = (Properties::parse("the container", b""), Vec::new());
+        let mut settings = Properties::parse("the container", b"");
+        let mut credentials = Vec::new();
         if vendor == Vendor::Bitnami {
             let given = combined(&of_files, &left, vendor);
             credentials = bitnami::take_users(&given, &mut left, jaas_file.is_some(), &mut settings)?;
@@ -108,6 +111,7 @@ impl Container {
         }
         combined(&of_files, &left, vendor).entries().for_each(|(key, value)| settings.set(key, value, None));
         notes.splice(..0, variables::note_unused(&Properties::of_variables("the environment", left)));
+
         let has_port =
             variables.keys().any(|name| name.ends_with("_LISTENERS") || name == "KAFKA_ADVERTISED_PORT");
         if !has_port
@@ -116,9 +120,19 @@ impl Container {
         {
             notes.push("warning: Docker is not asked for the published port; if it differs, set KAFKA_ADVERTISED_PORT".to_owned());
         }
+
         logins::resolve_stores(&mut settings, &image.join("etc/kafka/secrets"))?;
-        let (image, format) = (image.to_owned(), StorageFormat::default());
-        Ok(Self { settings, variables, vendor, image, jaas_file, topics, credentials, format, notes })
+        Ok(Self {
+            settings,
+            variables,
+            vendor,
+            image: image.to_owned(),
+            jaas_file,
+            topics,
+            credentials,
+            format: StorageFormat::default(),
+            notes,
+        })
     }
 
     /// Reads what `kafka-storage format` has left in `root`, the directory of all clusters. If that is a symbolic link
@@ -147,6 +161,7 @@ impl Container {
         // The start reports a state that cannot be read.
         let existing = cluster_dir.state().ok().flatten().filter(|state| !options.fresh && !state.ephemeral);
         options.properties.iter().for_each(|(key, value)| self.settings.set(key, value, None));
+
         let has_declared_nodes = options.nodes.is_some() || !options.node_ids.is_empty();
         let mut spec = Spec {
             replaces_settings: true,
@@ -155,6 +170,7 @@ impl Container {
             scram_credentials: [self.credentials, self.format.scram_credentials].concat(),
             ..options
         };
+
         let brokers = nodes::apply(&self.settings, existing.as_ref(), &mut spec, &mut self.notes)?;
         let declared = (has_declared_nodes || brokers > 1).then_some(brokers);
         if let Some(evidence) = peers::evidence(&self.settings, self.vendor, declared) {
@@ -162,6 +178,7 @@ impl Container {
         }
         volume::check(root, &cluster_dir)?;
         self.notes.extend(peers::note(&self.settings, declared));
+
         if !self.settings.is_kraft()
             && self.settings.get("zookeeper.connect").is_some()
             && self.settings.get(ZOOKEEPER_COMPATIBLE).is_none()
@@ -171,9 +188,12 @@ impl Container {
         self.notes.extend(raise_segment_size(&mut self.settings));
         topics::add(self.topics, brokers, &mut spec.topics, &mut self.notes);
         listeners::apply(&mut self.settings, brokers, &mut spec, &mut self.notes)?;
-        if let Some(path) = self.jaas_file.filter(|_| spec.secure.is_none()) {
+        if spec.secure.is_none()
+            && let Some(path) = self.jaas_file
+        {
             logins::apply_jaas_file(&mut self.settings, &path)?;
         }
+
         let logins = logins::remove_scram_logins(&mut self.settings);
         OPTIONS.iter().for_each(|key| self.settings.remove(key));
         let is_own = |key: &str| key.starts_with("metadata.") && is_deployment_property(key);
@@ -190,8 +210,12 @@ impl Container {
     fn cluster_id(&self, options: &Spec, is_new: bool) -> Result<Option<String>, InterchangeError> {
         let variable = self.variables.get("CLUSTER_ID").map(|id| id.trim());
         let chosen = options.copy_of.as_deref().or(variable).or_else(|| self.settings.get("cluster.id"));
-        let of_new = self.variables.get(NEW_CLUSTER_ID).or(self.format.cluster_id.as_ref());
-        let id = chosen.or(of_new.map(|id| id.trim_matches(['"', '\'', ' '])).filter(|_| is_new));
+        let of_new = if is_new {
+            self.variables.get(NEW_CLUSTER_ID).or(self.format.cluster_id.as_ref())
+        } else {
+            None
+        };
+        let id = chosen.or(of_new.map(|id| id.trim_matches(['"', '\'', ' '])));
         id.map(parse_cluster_id).transpose().map_err(|reason| {
             InterchangeError::refused(
                 format!("cannot use CLUSTER_ID: {reason}"),
@@ -217,16 +241,20 @@ fn combined(of_files: &Properties, variables: &Variables, vendor: Vendor) -> Pro
     let mut settings = of_files.clone();
     let of_variables = Properties::of_variables("the environment", variables.clone());
     of_variables.entries().for_each(|(key, value)| settings.set(key, value, None));
+
     let is_given =
         ["KAFKA_LISTENERS", "KAFKA_CFG_LISTENERS"].iter().any(|name| variables.contains_key(*name));
     // Listeners that are only derived from the advertised ones do not override a file.
-    let of_file = of_files.get("listeners").filter(|_| !is_given);
+    let of_file = if is_given { None } else { of_files.get("listeners") };
     let covers = |listener: &Listener<'_>| {
         of_files.bound_listeners().iter().any(|bound| bound.is_named(listener.name))
     };
-    if let Some(listeners) = of_file.filter(|_| settings.advertised_listeners().iter().all(covers)) {
+    if let Some(listeners) = of_file
+        && settings.advertised_listeners().iter().all(covers)
+    {
         settings.set("listeners", listeners, None);
     }
+
     listeners::apply_older_settings(&mut settings, vendor, !is_given && of_file.is_none());
     settings
 }

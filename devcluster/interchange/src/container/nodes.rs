@@ -16,11 +16,13 @@ pub(super) fn apply(
     spec: &mut Spec,
     notes: &mut Vec<String>,
 ) -> Result<u32, InterchangeError> {
-    let first = node_id(settings)?.filter(|_| spec.node_ids.is_empty());
+    let configured_id = node_id(settings)?;
+    let first_id = if spec.node_ids.is_empty() { configured_id } else { None };
     let present: Vec<i32> = existing.iter().flat_map(|state| state.brokers()).map(|node| node.id).collect();
     let count = spec.nodes.unwrap_or(spec.node_ids.len().max(present.len()).max(1) as u32);
     spec.nodes = Some(count);
-    match first {
+
+    match first_id {
         Some(id) if existing.is_none() => spec.node_ids = (id..=i32::MAX).take(count as usize).collect(),
         Some(id) if !present.contains(&id) => {
             return Err(InterchangeError::refused(
@@ -30,6 +32,7 @@ pub(super) fn apply(
         }
         _ => {}
     }
+
     if spec.racks.is_empty() {
         spec.racks.extend(settings.get("broker.rack").map(str::to_owned));
     }

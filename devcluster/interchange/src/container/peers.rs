@@ -96,6 +96,7 @@ pub(super) fn refusal(evidence: String, settings: &Properties, variables: &Varia
     let factors =
         [OFFSETS_FACTOR, "default.replication.factor"].map(|key| number(settings, key).unwrap_or(0));
     let brokers = factors.into_iter().fold(USUAL_BROKERS, u32::max).min(kr_devcluster::MAX_NODES);
+
     let (mut environment, ports) = listeners(settings, brokers);
     let is_replaced = |name: &str| {
         let parts = [
@@ -113,16 +114,19 @@ pub(super) fn refusal(evidence: String, settings: &Properties, variables: &Varia
     let kept =
         variables.iter().filter(|(name, _)| settings.is_broker() && is_for_kafka(name) && !is_replaced(name));
     environment.extend(kept.map(|(name, value)| (name.clone(), value.clone())));
-    let name = service_name(settings).filter(|_| settings.is_broker()).unwrap_or("kafka");
+
+    let name = if settings.is_broker() { service_name(settings).unwrap_or("kafka") } else { "kafka" };
     let mut service = format!("  {name}:\n    image: kr-kafka\n");
     service += &format!(
         "    # Keep the volumes and networks of this broker, and give clients only its address.\n    ports: {ports:?}\n"
     );
     service += &format!("    environment:\n      KR_DEV_OPTIONS: \"--nodes {brokers}\"\n");
     for (name, value) in environment {
-        service += &match is_secret_name(&name) || value.to_lowercase().contains("password") {
-            true => format!("      {name}: # copy the value from your file\n"),
-            false => format!("      {name}: {}\n", serde_json::Value::from(value.replace('$', "$$"))),
+        let is_secret = is_secret_name(&name) || value.to_lowercase().contains("password");
+        service += &if is_secret {
+            format!("      {name}: # copy the value from your file\n")
+        } else {
+            format!("      {name}: {}\n", serde_json::Value::from(value.replace('$', "$$")))
         };
     }
     InterchangeError::PartOfCluster { evidence, brokers, service }

@@ -48,12 +48,14 @@ pub(super) fn link(
 fn choose(default: PathBuf, log_dir: Option<PathBuf>, image: &Path, notes: &mut Vec<String>) -> PathBuf {
     let is_explicit = log_dir.is_some();
     let Some(dir) = log_dir.or_else(|| mounted_directory(image)) else { return default };
-    let has_cluster = |dir: &Path| !ClusterDir::all(dir).is_empty();
-    let obstacle = if dir.join("clusters").exists() || (is_explicit && dir.exists()) {
+    if dir.join("clusters").exists() || (is_explicit && dir.exists()) {
         return dir;
-    } else if !is_explicit && has_cluster(&default) {
+    }
+
+    let has_cluster = |dir: &Path| !ClusterDir::all(dir).is_empty();
+    let obstacle = if !is_explicit && has_cluster(&default) {
         "an earlier start has put it there; remove that volume to start again".to_owned()
-    } else if let Some(foreign) = data_of_apache_kafka(&dir).filter(|_| !is_explicit) {
+    } else if !is_explicit && let Some(foreign) = data_of_apache_kafka(&dir) {
         format!(
             "{} has the data of Apache Kafka, which is not used; mount an empty volume",
             foreign.display()
@@ -63,6 +65,7 @@ fn choose(default: PathBuf, log_dir: Option<PathBuf>, image: &Path, notes: &mut 
     } else {
         return dir;
     };
+
     notes.push(format!(
         "warning: the data is in {}, not in {}: {obstacle}",
         default.display(),
