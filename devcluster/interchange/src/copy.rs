@@ -78,8 +78,10 @@ impl LogDir {
         let mut dir =
             Self { path: path.to_owned(), partitions: Vec::new(), files: Vec::new(), stored_bytes: 0 };
         for (name, metadata) in entries(path)? {
-            let partition = layout::parse_partition_dir(&name).filter(|_| name != layout::METADATA_DIR);
-            if metadata.is_dir() && partition.is_some_and(|partition| partition.state != DirState::Deleted) {
+            let is_partition = name != layout::METADATA_DIR
+                && layout::parse_partition_dir(&name)
+                    .is_some_and(|partition| partition.state != DirState::Deleted);
+            if metadata.is_dir() && is_partition {
                 dir.add_partition(name)?;
             } else if metadata.is_file() && SHARED_FILES.contains(&name.as_str()) {
                 dir.add_file(name.into(), &metadata);
@@ -168,7 +170,9 @@ fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), Intercha
     let kind =
         from.file_name().and_then(|name| layout::parse_offset_file(name.to_str()?)).map(|file| file.kind);
     let is_index = matches!(kind, Some(FileKind::OffsetIndex | FileKind::TimeIndex));
-    let (mut position, mut unreported) = (0, stored_size(&metadata));
+
+    let mut position = 0;
+    let mut unreported = stored_size(&metadata);
     while let Some(data) = next_data(&source, position..metadata.len()).map_err(&failed)? {
         position = data.end.min(data.start + CHUNK_BYTES);
         copy_range(&mut source, &mut target, data.start..position, is_index).map_err(&failed)?;
@@ -176,6 +180,7 @@ fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), Intercha
         unreported -= copied;
         transfer.advance(copied)?;
     }
+
     if position < metadata.len() || is_index {
         target.set_len(metadata.len()).map_err(&failed)?;
     }

@@ -60,9 +60,11 @@ impl<'a> DetachedLog<'a> {
         let mut controller = Controller::new(ControllerConfig::default(), 0);
         controller.install(log.image.clone());
         let mut detached = Self { log, state, controller, appended: Vec::new() };
+
         // Aborts an open metadata transaction.
         let activated = detached.controller.activate(&[], detached.call());
         detached.append(activated.records);
+
         let image = detached.controller.image().clone();
         // Otherwise the present brokers would leave each ISR when they register, and only absent ones would remain.
         for broker in image.brokers().filter(|broker| state.brokers().all(|own| own.id != broker.id.0)) {
@@ -73,22 +75,24 @@ impl<'a> DetachedLog<'a> {
             let fenced = detached.controller.heartbeat(&request, detached.call());
             detached.append(fenced.records);
         }
+
         let image = detached.controller.image().clone();
-        detached.append(
-            image
-                .brokers()
-                .map(|broker| RegisterBrokerRecord { end_points: Vec::new(), ..broker.to_record() }.into()),
-        );
-        detached.append(
-            image
-                .controllers()
-                .map(|node| RegisterControllerRecord { end_points: Vec::new(), ..node.to_record() }.into()),
-        );
-        detached.append(machine_configs(&image).map(|(broker, key, _)| {
+        let brokers = image
+            .brokers()
+            .map(|broker| RegisterBrokerRecord { end_points: Vec::new(), ..broker.to_record() }.into());
+        detached.append(brokers);
+        let controllers = image
+            .controllers()
+            .map(|node| RegisterControllerRecord { end_points: Vec::new(), ..node.to_record() }.into());
+        detached.append(controllers);
+
+        let config_deletions = machine_configs(&image).map(|(broker, key, _)| {
             let resource_type = ResourceType::Broker.to_wire();
             ConfigRecord { resource_type, resource_name: broker.to_owned(), name: key.clone(), value: None }
                 .into()
-        }));
+        });
+        detached.append(config_deletions);
+
         detached
     }
 
@@ -114,6 +118,7 @@ impl<'a> DetachedLog<'a> {
         let voters =
             self.log.has_dynamic_quorum.then(|| CopiedVoters::new(self.state, &self.log.voters, directory));
         let voters = voters.transpose()?;
+
         let mut dirs = Vec::new();
         for node in &self.state.nodes {
             directory(node)?;
@@ -132,14 +137,17 @@ impl<'a> DetachedLog<'a> {
         if self.log.segments.is_empty() {
             return Ok(());
         }
+
         for (path, size) in &self.log.segments {
             let mut segment = fs::read(path).map_err(InterchangeError::at("read", path))?;
             segment.truncate(*size as usize);
             let segment = voters.as_ref().map(|voters| voters.readdress(&segment)).unwrap_or(segment);
             write(path.file_name().unwrap_or_default().as_ref(), &segment)?;
         }
+
         let version = image.metadata_version().unwrap_or_default();
-        let (mut segment, mut next) = (Vec::new(), end);
+        let mut segment = Vec::new();
+        let mut next = end;
         for records in self.appended.chunks(BATCH_RECORDS) {
             let mut batch = BatchBuilder::new(next).leader_epoch(epoch);
             for record in records {

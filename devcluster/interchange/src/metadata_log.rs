@@ -50,7 +50,8 @@ impl MetadataLog {
     pub(crate) fn most_complete<'a>(
         log_dirs: impl IntoIterator<Item = &'a Path>,
     ) -> Result<Option<Self>, InterchangeError> {
-        let (mut best, mut failure) = (None::<Self>, None);
+        let mut best: Option<Self> = None;
+        let mut failure = None;
         let rank = |log: &Self| (log.epoch, log.end, log.damaged.is_none());
         let dirs = log_dirs.into_iter().map(|dir| dir.join(layout::METADATA_DIR));
         for dir in dirs.filter(|dir| dir.is_dir()) {
@@ -61,6 +62,7 @@ impl MetadataLog {
                 Err(error) => failure = failure.or(Some(error)),
             }
         }
+
         match (best, failure) {
             (None, Some(error)) => Err(error),
             (best, _) => Ok(best),
@@ -68,7 +70,8 @@ impl MetadataLog {
     }
 
     fn read(dir: &Path) -> Result<Self, InterchangeError> {
-        let (mut segments, mut snapshots) = (Vec::new(), Vec::new());
+        let mut segments = Vec::new();
+        let mut snapshots = Vec::new();
         for entry in fs::read_dir(dir).map_err(InterchangeError::at("read", dir))? {
             let entry = entry.map_err(InterchangeError::at("read", dir))?;
             let name = entry.file_name().to_string_lossy().into_owned();
@@ -81,11 +84,14 @@ impl MetadataLog {
             snapshots.extend(snapshot.map(|file| (file.end_offset, file.epoch, entry.path())));
         }
         segments.sort();
+
         let mut log = Self::default();
         if let Some((end, epoch, path)) = snapshots.into_iter().max() {
             log.load_snapshot(&path)?;
-            (log.end, log.epoch) = (end, epoch);
+            log.end = end;
+            log.epoch = epoch;
         }
+
         let mut segments_end = Offset::ZERO;
         for (index, (_, path)) in segments.iter().enumerate() {
             if segments.get(index + 1).is_some_and(|(next, _)| *next <= log.end) {
@@ -99,6 +105,7 @@ impl MetadataLog {
         if segments_end != log.end {
             log.segments.clear();
         }
+
         log.read_quorum_state(&dir.join(layout::QUORUM_STATE));
         Ok(log)
     }
@@ -119,7 +126,8 @@ impl MetadataLog {
     /// Applies the new batches of a segment. Returns the end offset of its last valid batch.
     fn replay_segment(&mut self, path: &Path) -> Result<Option<Offset>, InterchangeError> {
         let bytes = fs::read(path).map_err(InterchangeError::at("read", path))?;
-        let (mut valid, mut end) = (0, None);
+        let mut valid = 0;
+        let mut end = None;
         for batch in Batches::new(&bytes) {
             let batch = batch.ok().filter(|batch| batch.verify_crc().is_ok());
             let Some(batch) = batch.filter(|batch| batch.header.base_offset <= self.end) else {
@@ -130,8 +138,10 @@ impl MetadataLog {
             if batch.header.next_offset() > self.end {
                 self.replay_batch(&batch).map_err(|why| unreadable(path, why))?;
             }
-            (valid, end) = (batch.range().end, Some(batch.header.next_offset()));
+            valid = batch.range().end;
+            end = Some(batch.header.next_offset());
         }
+
         if valid > 0 {
             self.segments.push((path.to_owned(), valid as u64));
         }

@@ -92,6 +92,7 @@ impl Snapshot {
         self.verify()?;
         let log =
             metadata(&self.state, &self.dir)?.ok_or_else(|| unusable(&self.name, &"it has no metadata"))?;
+
         let mut dirs = Vec::new();
         for node in &self.state.nodes {
             let sources = node.log_dir_names(self.state.log_dirs).into_iter().map(|name| self.dir.join(name));
@@ -108,7 +109,8 @@ impl Snapshot {
 
         let mut detached = DetachedLog::new(&log, adoption.state());
         // The copy runs on the same machine, so these configs stay, with the paths of its own directory.
-        let (old, new) = (self.info.origin.join(""), adoption.dir().join(""));
+        let old = self.info.origin.join("");
+        let new = adoption.dir().join("");
         let kept = machine_configs(&log.image).filter(|(_, key, _)| !ADDRESS_CONFIGS.contains(&key.as_str()));
         detached.append(kept.map(|(broker, key, value)| {
             let value = Some(value.replace(&*old.to_string_lossy(), &new.to_string_lossy()));

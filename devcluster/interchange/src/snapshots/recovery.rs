@@ -18,15 +18,18 @@ pub(super) fn close_logs(dir: &Path, partitions: &[String], now: Now) -> Result<
     if dir.join(layout::CLEAN_SHUTDOWN).exists() {
         return Ok(());
     }
+
     let disk: Arc<dyn Disk> = Arc::new(RealDisk::default());
     let points =
         checkpoint::read_offsets(&*disk, &dir.join(layout::RECOVERY_POINT_CHECKPOINT)).unwrap_or_default();
     for name in partitions {
-        let (path, partition) = (dir.join(name), layout::parse_partition_dir(name));
+        let path = dir.join(name);
+        let partition = layout::parse_partition_dir(name);
         // A log without an id has no records.
         let (Some(topic_id), Some(partition)) = (partition_metadata::read(&*disk, &path)?, partition) else {
             continue;
         };
+
         let (log, _) = Log::open(OpenLog {
             disk: Arc::clone(&disk),
             dir: path,
@@ -45,5 +48,6 @@ pub(super) fn close_logs(dir: &Path, partitions: &[String], now: Now) -> Result<
         })?;
         log.close_unsynced()?;
     }
+
     clean_shutdown::write(&*disk, dir, None)
 }

@@ -169,14 +169,18 @@ impl SnapshotDraft {
     pub fn commit(mut self, name: &str, replaces: bool) -> Result<(), InterchangeError> {
         let (state, origin) = self.origin.take().expect("the cluster is copied first");
         content::describe(state, &origin, &self.dir)?;
-        let (snapshots, disk) = (&self.snapshots, RealDisk::default());
+        let snapshots = &self.snapshots;
+        let disk = RealDisk::default();
         disk.sync_all(&self.dir).map_err(InterchangeError::at("write", &self.dir))?;
+
         let _names = snapshots.lock(File::lock)?;
         if !replaces && snapshots.path(name).is_some() {
             let reason = format!("another process has just saved a snapshot \"{name}\"");
             return Err(InterchangeError::refused(reason, "choose another name"));
         }
-        let (target, old) = (snapshots.dir.join(name), snapshots.old(name));
+
+        let target = snapshots.dir.join(name);
+        let old = snapshots.old(name);
         let failed = InterchangeError::at("write", &target);
         if target.exists() {
             snapshots.discard(&old)?;
