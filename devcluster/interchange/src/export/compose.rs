@@ -36,9 +36,13 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     exported
         .warnings
         .extend(warning.map(|warning| format!("{warning}; the cluster file needs the password itself")));
+
     let settings = NodeSettings::new(source, Network::Containers, false);
-    let (mut services, mut volumes, mut configs) = (Map::new(), Map::new(), Map::new());
+    let mut services = Map::new();
+    let mut volumes = Map::new();
+    let mut configs = Map::new();
     configs.insert(FORMAT_OPTIONS.to_owned(), inline(&format_options(source, &passwords)));
+
     let voters = initial_controllers(source);
     for node in &source.state.nodes {
         let count = node.log_dir_names(source.state.log_dirs).len();
@@ -56,12 +60,14 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
         );
         volumes.insert(node.dir_name(), json!({}));
     }
+
     let name = source.state.name.to_ascii_lowercase().replace('.', "-");
     let name = format!("kafka-{name}");
     let document = json!({ "name": name, "services": services, "volumes": volumes, "configs": configs });
     let path = source.target.join("compose.yaml");
     exported.commands.push(format!("docker compose -f {} up -d", word(&path)));
     exported.write(path, yaml::to_string(&document, Layout::EmbeddedFiles))?;
+
     let file = cluster_file::write(source, &mut exported)?;
     exported.commands.push(source.apply_command(&file));
     Ok(exported)
@@ -87,23 +93,30 @@ fn service(
     let properties = format!("{}.properties", node.dir_name());
     let mut names = vec![properties.clone(), FORMAT_OPTIONS.to_owned()];
     let mut mounts = vec![json!(format!("{}:{DATA}", node.dir_name()))];
+
     let names_file = |key: &str| key.ends_with("store.location") || key.ends_with(KEY_SET_URL);
     for (_, value) in settings.iter_mut().filter(|(key, _)| names_file(key)) {
         let path = value.strip_prefix("file://").or(value.strip_prefix("file:")).unwrap_or(value).to_owned();
         let Ok(name) = Path::new(&path).strip_prefix(source.security()) else {
             let path = literal(&path);
             let mount = json!({ "type": "bind", "source": path, "target": path, "read_only": true });
-            mounts.extend((!mounts.contains(&mount)).then_some(mount));
+            if !mounts.contains(&mount) {
+                mounts.push(mount);
+            }
             continue;
         };
+
         let name = name.to_string_lossy().replace('/', "-");
         let content =
             kr_text::file::read(Path::new(&path)).map_err(InterchangeError::at("read", Path::new(&path)))?;
         configs.insert(name.clone(), inline(&content));
         *value = value.replace(&path, &format!("{SECRETS}/{name}"));
-        names.extend((!names.contains(&name)).then_some(name));
+        if !names.contains(&name) {
+            names.push(name);
+        }
     }
     configs.insert(properties.clone(), inline(&to_text(&settings)));
+
     let script = format!(
         "{SCRIPTS}/kafka-storage.sh format --ignore-formatted --config {SECRETS}/{properties} @{SECRETS}/{FORMAT_OPTIONS}{quorum} \
          && exec {SCRIPTS}/kafka-server-start.sh {SECRETS}/{properties}"
@@ -111,6 +124,7 @@ fn service(
     let ports = node.listener_ports.values().chain([&node.broker_port]).filter(|port| **port != 0);
     let ports: Vec<String> = ports.map(|port| format!("127.0.0.1:{port}:{port}")).collect();
     let files = names.iter().map(|name| json!({ "source": name, "target": format!("{SECRETS}/{name}") }));
+
     let mut service = json!({ "image": IMAGE, "command": ["sh", "-c", script] });
     if let Some(option) = java_option(&settings) {
         service["environment"] = json!({ "KAFKA_OPTS": literal(&option) });

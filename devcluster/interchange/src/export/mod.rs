@@ -49,6 +49,7 @@ pub fn export(
         }
         _ => None,
     };
+
     let existed = target.exists();
     if existed && target.read_dir().map_err(InterchangeError::at("read", target))?.next().is_some() {
         let reason = format!("{} is not empty", target.display());
@@ -59,6 +60,7 @@ pub fn export(
         let reason = format!("Apache Kafka cannot use the path {}", target.display());
         return Err(InterchangeError::refused(reason, "choose a directory without commas with --out"));
     }
+
     create_dir(target)?;
     let exported = Source::read(cluster_dir, state, target).and_then(|source| match format {
         ExportFormat::Properties => properties::write(&source, None),

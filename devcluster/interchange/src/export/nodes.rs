@@ -131,6 +131,7 @@ impl<'a> NodeSettings<'a> {
     fn set_listeners(&self, settings: &mut Settings, node: &NodeState) {
         let listeners = &self.source.listeners;
         let bound_host = if self.network == Network::Loopback { LOOPBACK } else { "0.0.0.0" };
+
         // Name, bound port, and advertised address.
         let mut own: Vec<(&str, u16, String)> = Vec::new();
         if node.roles.is_broker() {
@@ -141,18 +142,20 @@ impl<'a> NodeSettings<'a> {
                 own.push((listener.name.as_str(), port, format!("{host}:{public}")));
             }
             let port = self.replication_port(node);
-            own.extend(
-                self.replication.as_deref().map(|name| (name, port, format!("{}:{port}", self.host(node)))),
-            );
+            if let Some(name) = self.replication.as_deref() {
+                own.push((name, port, format!("{}:{port}", self.host(node))));
+            }
         }
         if node.roles.is_controller() {
             let port = node.controller_port;
             own.push((listeners.controller.name.as_str(), port, format!("{}:{port}", self.host(node))));
         }
+
         let bound = own.iter().map(|(name, port, _)| format!("{name}://{bound_host}:{port}"));
         set(settings, "listeners", bound.collect::<Vec<_>>().join(","));
         let public = own.iter().map(|(name, _, address)| format!("{name}://{address}"));
         set(settings, "advertised.listeners", public.collect::<Vec<_>>().join(","));
+
         let inner = if self.password.is_some() {
             SecurityProtocol::SaslPlaintext
         } else {
@@ -162,6 +165,7 @@ impl<'a> NodeSettings<'a> {
         let protocols = protocols.chain(self.inner_listeners().map(|name| (name, inner)));
         let protocols = protocols.map(|(name, protocol)| format!("{name}:{}", protocol.name()));
         set(settings, "listener.security.protocol.map", protocols.collect::<Vec<_>>().join(","));
+
         set(settings, "controller.listener.names", listeners.controller.name.clone());
         set(
             settings,
@@ -226,9 +230,9 @@ fn complete_sasl(settings: &mut Settings, listener: &ListenerConfig) {
 /// Declares PEM stores as such. `kr dev` detects the format, whereas Apache Kafka assumes JKS.
 fn complete_store_types(settings: &mut Settings) {
     for (key, path) in settings.clone() {
-        let store = key.strip_suffix("store.location");
-        let is_pem = || kr_text::file::read(Path::new(&path)).is_ok_and(|text| text.contains("-----BEGIN "));
-        if let Some(store) = store.filter(|_| is_pem()) {
+        if let Some(store) = key.strip_suffix("store.location")
+            && kr_text::file::read(Path::new(&path)).is_ok_and(|text| text.contains("-----BEGIN "))
+        {
             set(settings, &format!("{store}store.type"), "PEM");
         }
     }

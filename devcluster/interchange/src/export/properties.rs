@@ -79,17 +79,22 @@ fn write_bootstrap(source: &Source<'_>) -> Result<(), InterchangeError> {
         features::FEATURES.iter().map(|feature| (feature.name, image.feature_level(feature.name))).collect();
     let users: Vec<_> = image.scram().values().cloned().collect();
     let records = bootstrap::records_with(image.metadata_version().unwrap_or_default(), &levels, &users);
+
     let directory = |node: &NodeState| identify(source.state, node, &log_dirs(source, node)[0]);
     let voters =
         source.log.has_dynamic_quorum.then(|| CopiedVoters::new(source.state, &source.log.voters, directory));
     let voters = voters.transpose()?;
+
     for node in &source.state.nodes {
         let dir = log_dirs(source, node).remove(0);
         create_dir(&dir)?;
         write_file(&dir.join(layout::BOOTSTRAP_CHECKPOINT), snapshot::write(&records, LeaderEpoch(0), 0))?;
-        if let Some(voters) = voters.as_ref().filter(|_| source.log.voters.contains(&NodeId(node.id))) {
-            let (dir, name) =
-                (dir.join(layout::METADATA_DIR), layout::snapshot_file(Offset::ZERO, LeaderEpoch(0)));
+
+        if let Some(voters) = &voters
+            && source.log.voters.contains(&NodeId(node.id))
+        {
+            let dir = dir.join(layout::METADATA_DIR);
+            let name = layout::snapshot_file(Offset::ZERO, LeaderEpoch(0));
             create_dir(&dir)?;
             write_file(
                 &dir.join(name),

@@ -136,8 +136,11 @@ impl<'a> Source<'a> {
     /// Returns the dynamic configs of a broker, or the defaults of all brokers for an empty name, as static properties.
     /// Leaves out replication throttles, which can only be dynamic.
     pub(super) fn dynamic_configs(&self, broker: &str) -> Settings {
-        let (own, exported) = (SecurityDir::of(self.cluster_dir), self.security());
-        let (own, exported) = (own.path().to_string_lossy(), exported.to_string_lossy());
+        let own_dir = SecurityDir::of(self.cluster_dir);
+        let exported_dir = self.security();
+        let own = own_dir.path().to_string_lossy();
+        let exported = exported_dir.to_string_lossy();
+
         let values = self.image().configs().resource(ResourceType::Broker, broker).into_iter().flatten();
         let lasting =
             values.filter(|(key, _)| !key.ends_with(".throttled.rate") && !key.starts_with("replica.alter."));
@@ -210,8 +213,10 @@ pub(super) fn of_listener<'a>(
 
 /// Returns the SASL mechanisms of a listener in upper case.
 pub(super) fn mechanisms(settings: &Settings, listener: &ListenerConfig) -> Vec<String> {
-    let enabled =
-        of_listener(settings, listener, "sasl.enabled.mechanisms").filter(|_| listener.protocol.is_sasl());
+    if !listener.protocol.is_sasl() {
+        return Vec::new();
+    }
+    let enabled = of_listener(settings, listener, "sasl.enabled.mechanisms");
     configs::list(enabled.map_or("", String::as_str)).map(str::to_ascii_uppercase).collect()
 }
 

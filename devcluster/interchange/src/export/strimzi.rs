@@ -63,6 +63,7 @@ const ACCEPTED: [&str; 10] = [
 pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     let mut exported = source.begin();
     let name = resource_name(&source.state.name, CLUSTER_NAME_MAX);
+
     let mut settings = source.settings.clone();
     let first_broker =
         source.state.nodes.iter().find(|node| node.roles.is_broker()).map(|node| node.id.to_string());
@@ -75,6 +76,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
             .warnings
             .push(format!("Strimzi has one config for all nodes, so the settings of {nodes} are left out"));
     }
+
     let listeners = listeners(source, &settings);
     let has = |kind: &str| listeners.iter().any(|listener| listener["authentication"]["type"] == kind);
     let logins = Logins { has_certificates: has("tls"), has_scram: has("scram-sha-512") };
@@ -84,25 +86,21 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     cluster.push(resource("Kafka", &name, None, json!({ "kafka": kafka, "entityOperator": operators })));
     let manifest = cluster_file::manifest(source.image());
     let users = users(source, &manifest, &name, logins, &mut exported.warnings)?;
+
     let mut command = "kubectl apply".to_owned();
-    for (file, documents) in
-        [("kafka.yaml", cluster), ("topics.yaml", topics(&manifest, &name)), ("users.yaml", users)]
-    {
+    let files = [("kafka.yaml", cluster), ("topics.yaml", topics(&manifest, &name)), ("users.yaml", users)];
+    for (file, documents) in files {
         if !documents.is_empty() {
             let path = source.target.join(file);
             command += &format!(" -f {}", word(&path));
-            exported.write(
-                path,
-                documents
-                    .iter()
-                    .map(|document| yaml::to_string(document, Layout::Editable))
-                    .collect::<Vec<_>>()
-                    .join("---\n"),
-            )?;
+            let texts: Vec<_> =
+                documents.iter().map(|document| yaml::to_string(document, Layout::Editable)).collect();
+            exported.write(path, texts.join("---\n"))?;
         }
     }
     exported.commands.push(command);
     cluster_file::write(source, &mut exported)?;
+
     if source.listeners.brokers.iter().any(|listener| listener.protocol.is_tls()) {
         exported
             .warnings
@@ -113,6 +111,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
             "Strimzi has no optional client certificates, so the clients of such a listener are anonymous";
         exported.warnings.push(warning.to_owned());
     }
+
     if source.security().exists() {
         fs::remove_dir_all(source.security()).map_err(InterchangeError::at("delete", &source.security()))?;
     }
@@ -172,7 +171,9 @@ fn kafka(
         kafka["rack"] = json!({ "topologyKey": "topology.kubernetes.io/zone" });
         warnings.push("the rack of a broker is the zone of its Kubernetes node".to_owned());
     }
-    let (mut config, mut reserved) = (Map::new(), Vec::new());
+
+    let mut config = Map::new();
+    let mut reserved = Vec::new();
     for (key, value) in settings {
         let starts_with = |starts: &[&str]| starts.iter().any(|start| key.starts_with(start));
         if ACCEPTED.contains(&key.as_str()) || !(starts_with(&TRANSLATED) || starts_with(&RESERVED)) {

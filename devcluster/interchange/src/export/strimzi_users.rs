@@ -82,10 +82,11 @@ pub(super) fn users(
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Value>, InterchangeError> {
     let mut users = permissions(manifest, logins, warnings);
-    let has_scram = |name: &String| manifest.users.as_ref().is_some_and(|users| users.contains_key(name));
-    let generated =
-        SecurityDir::of(source.cluster_dir).users()?.into_keys().filter(|_| logins.has_certificates);
-    let names = manifest.users.iter().flat_map(|users| users.keys().cloned()).chain(generated);
+    let mut generated = SecurityDir::of(source.cluster_dir).users()?;
+    if !logins.has_certificates {
+        generated.clear();
+    }
+    let names = manifest.users.iter().flat_map(|users| users.keys().cloned()).chain(generated.into_keys());
     let (valid, invalid): (Vec<String>, Vec<String>) = names.partition(|name| is_resource_name(name));
     if !invalid.is_empty() {
         warnings.push(format!(
@@ -96,10 +97,13 @@ pub(super) fn users(
     for name in valid {
         users.entry(name).or_default();
     }
+
     let passwords = source.scram_passwords()?;
     warnings.extend(
         source.unknown_passwords(&passwords).map(|warning| format!("{warning}; Strimzi generates a new one")),
     );
+
+    let has_scram = |name: &String| manifest.users.as_ref().is_some_and(|users| users.contains_key(name));
     let mut resources = Vec::new();
     for (name, user) in users {
         let mut spec = json!({});
@@ -112,12 +116,14 @@ pub(super) fn users(
                 let reference =
                     json!({ "valueFrom": { "secretKeyRef": { "name": secret, "key": "password" } } });
                 spec["authentication"]["password"] = reference;
-                let (metadata, data) = (json!({ "name": secret }), json!({ "password": password }));
+                let metadata = json!({ "name": secret });
+                let data = json!({ "password": password });
                 resources.push(
                     json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data }),
                 );
             }
         }
+
         if !user.acls.is_empty() {
             spec["authorization"] = json!({ "type": "simple", "acls": user.acls });
         }
@@ -136,7 +142,7 @@ fn permissions(
     warnings: &mut Vec<String>,
 ) -> BTreeMap<String, KafkaUser> {
     let mut users: BTreeMap<String, KafkaUser> = BTreeMap::new();
-    let (mut other_acls, mut other_quotas) = (0_usize, 0_usize);
+    let mut other_acls = 0_usize;
     for acl in manifest.acls.iter().flatten() {
         let name = acl.principal.strip_prefix("User:");
         match rule(acl).and_then(|rule| Some((user_of(&mut users, name?, logins)?, rule))) {
@@ -144,13 +150,16 @@ fn permissions(
             None => other_acls += 1,
         }
     }
+
+    let mut other_quotas = 0_usize;
     for (entity, values) in manifest.quotas.iter().flatten() {
-        let name = entity.0.get("user").and_then(Option::as_deref).filter(|_| entity.0.len() == 1);
+        let name = if entity.0.len() == 1 { entity.0.get("user").and_then(Option::as_deref) } else { None };
         match name.and_then(|name| user_of(&mut users, name, logins)) {
             Some(user) => user.quotas.extend(values.iter().filter_map(|(key, value)| quota(key, *value))),
             None => other_quotas += 1,
         }
     }
+
     for (count, noun) in
         [(other_acls, "ACL"), (other_quotas, "quota")].into_iter().filter(|(count, _)| *count > 0)
     {
@@ -165,8 +174,12 @@ fn user_of<'a>(
     name: &str,
     logins: Logins,
 ) -> Option<&'a mut KafkaUser> {
-    let common_name = name.strip_prefix("CN=").filter(|_| logins.has_certificates);
-    let name = Some(common_name.unwrap_or(name)).filter(|name| is_resource_name(name))?;
+    let common_name = if logins.has_certificates { name.strip_prefix("CN=") } else { None };
+    let name = common_name.unwrap_or(name);
+    if !is_resource_name(name) {
+        return None;
+    }
+
     let user = users.entry(name.to_owned()).or_default();
     user.has_certificate |= common_name.is_some();
     Some(user)
