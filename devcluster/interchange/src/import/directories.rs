@@ -78,6 +78,7 @@ impl Directories {
                 "stop the node, or import a snapshot of its file system",
             ));
         }
+
         let meta = MetaProperties::read(&RealDisk::default(), path)?;
         let Some(MetaProperties {
             version,
@@ -91,7 +92,10 @@ impl Directories {
         if version == 0 {
             self.formatted_for_zookeeper = Some(path.to_owned());
         }
-        if let Some(first) = self.all().next().filter(|_| cluster_id != self.cluster_id) {
+
+        if cluster_id != self.cluster_id
+            && let Some(first) = self.all().next()
+        {
             return Err(InterchangeError::refused(
                 format!(
                     "{shown} belongs to cluster {cluster_id}, but {} to {}",
@@ -102,6 +106,7 @@ impl Directories {
             ));
         }
         self.cluster_id = cluster_id;
+
         let has_metadata = |dir: &Path| dir.join(layout::METADATA_DIR).exists();
         let is_same = |other: &&SourceDir| {
             (id.is_some() && other.id == id) || (has_metadata(path) && has_metadata(&other.content.path))

@@ -54,6 +54,7 @@ pub(super) fn differences(
     if let Some(path) = &log.damaged {
         found.push(format!("the metadata ends at offset {}, because {} is damaged", log.end, path.display()));
     }
+
     let is_absent = |id: &NodeId| !directories.by_node.contains_key(id);
     let voters: Vec<NodeId> = log.voters.iter().copied().filter(is_absent).collect();
     if !voters.is_empty() {
@@ -64,6 +65,7 @@ pub(super) fn differences(
         };
         found.push(format!("there is no directory of {}, so {effect}", named("controller", &voters)));
     }
+
     let replicas =
         image.topics().flat_map(|topic| topic.partitions.values()).flat_map(|partition| &partition.replicas);
     let brokers: BTreeSet<NodeId> = replicas.copied().filter(is_absent).collect();
@@ -73,6 +75,7 @@ pub(super) fn differences(
             named("broker", brokers)
         ));
     }
+
     for broker in image.brokers() {
         let Some(given) = directories.by_node.get(&broker.id) else { continue };
         let missing: Vec<_> =
@@ -86,6 +89,7 @@ pub(super) fn differences(
         }
     }
     found.extend(missing.losses());
+
     let is_tiered = |topic: &&str| {
         let value = image.configs().get(ResourceType::Topic, topic, "remote.storage.enable");
         value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
@@ -94,6 +98,7 @@ pub(super) fn differences(
     if !tiered.is_empty() {
         found.push(format!("the records of {} in tiered storage are missing", named("topic", tiered)));
     }
+
     let mut old = BTreeSet::new();
     for dir in directories.all() {
         old.extend(with_old_format(dir)?);
@@ -113,7 +118,9 @@ fn with_old_format(dir: &LogDir) -> Result<Vec<String>, InterchangeError> {
         if !file.is_some_and(|file| file.kind == FileKind::Log && file.leftover.is_none()) {
             continue;
         }
-        let (path, mut start) = (dir.path.join(name), [0; MAGIC_POSITION + 1]);
+
+        let path = dir.path.join(name);
+        let mut start = [0; MAGIC_POSITION + 1];
         let read = File::open(&path).and_then(|mut file| file.read_exact(&mut start));
         read.map_err(InterchangeError::at("read", &path))?;
         // A preallocated segment consists of zeros.

@@ -89,6 +89,7 @@ impl Import {
             })
             .collect();
         copy_log_dirs(&pairs, transfer)?;
+
         let mut detached = DetachedLog::new(&log, adoption.state());
         detached.append(missing.changes);
         if !missing.recoverable.is_empty() {
@@ -97,6 +98,7 @@ impl Import {
                 "some brokers lack the files of {partitions}, and get them from other replicas"
             ));
         }
+
         let mut kept = BTreeSet::new();
         for record in adoption.prepare_security()? {
             match &record {
@@ -110,6 +112,7 @@ impl Import {
         }
         detached.write(|node| adoption.log_dirs(node).remove(0))?;
         adoption.finish()?;
+
         warnings.extend(kept.iter().map(|user| {
             format!("the user \"{user}\" keeps the original password, so the generated client files do not work for it")
         }));
@@ -160,7 +163,8 @@ fn data_dirs<'a>(directories: &'a Directories, log: &MetadataLog, node: NodeId) 
 
 /// Returns the nodes of the copy. In a static quorum, a controller that is only an observer is left out.
 fn nodes(directories: &Directories, log: &MetadataLog) -> Result<AdoptedNodes, InterchangeError> {
-    let (mut nodes, mut log_dirs) = (Vec::new(), 1);
+    let mut nodes = Vec::new();
+    let mut log_dirs = 1;
     for id in directories.by_node.keys() {
         let dirs = data_dirs(directories, log, *id);
         let broker = log.image.broker(*id);
@@ -175,6 +179,7 @@ fn nodes(directories: &Directories, log: &MetadataLog) -> Result<AdoptedNodes, I
         log_dirs = log_dirs.max(dirs.len() as u32);
         nodes.push(AdoptedNode { id: id.0, roles, rack: broker.and_then(|broker| broker.rack.clone()) });
     }
+
     if !nodes.iter().any(|node| node.roles.is_broker()) {
         return Err(InterchangeError::refused(
             "no directory belongs to a broker",
@@ -185,6 +190,7 @@ fn nodes(directories: &Directories, log: &MetadataLog) -> Result<AdoptedNodes, I
     if !nodes.iter().any(|node| node.roles.is_controller()) {
         nodes[0].roles = Roles::Combined;
     }
+
     Ok(AdoptedNodes {
         cluster_id: directories.cluster_id.clone(),
         nodes,

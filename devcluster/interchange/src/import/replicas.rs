@@ -41,14 +41,15 @@ impl MissingReplicas {
                     missing.lost.push(name);
                     continue;
                 };
+
                 let electable = electable(partition);
                 // A broker without any directory is not part of the copy, and so is never elected.
-                if electable
-                    .iter()
-                    .all(|broker| is_stored(broker) || !directories.by_node.contains_key(broker))
-                {
+                let is_stored_or_absent =
+                    |broker: &NodeId| is_stored(broker) || !directories.by_node.contains_key(broker);
+                if electable.iter().all(is_stored_or_absent) {
                     continue;
                 }
+
                 let mut isr: Vec<NodeId> = electable.into_iter().filter(is_stored).collect();
                 if isr.is_empty() {
                     isr.push(first);
