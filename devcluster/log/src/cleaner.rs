@@ -250,26 +250,31 @@ impl Cleaning {
                 current.insert(Box::new(Copying { changes: group.len() > 1, group, output, epoch: None }))
             }
         };
+
         let sources = &self.sources[..copying.group.end];
         let Some(Piece { source, bytes, is_last }) = self.reader.read(&self.dir, sources)? else {
             return self.complete();
         };
+
         for batch in Batches::new(bytes) {
             let corrupt = |error: &dyn std::fmt::Display| source.corrupt(&self.dir, error);
             let batch = batch.map_err(|error| corrupt(&error))?;
             // A rewritten batch gets a new checksum, so the old one must be verified first.
             batch.verify_crc().map_err(|error| corrupt(&error))?;
+
             // Two kinds of empty batches must be kept. The last batch of a segment: otherwise there would be a gap
             // between the segments, which recovery treats as data loss if the log is not compacted. The first batch of
             // an epoch: otherwise a replica that derives the epochs from the batches would not know the start offset of
             // this epoch, and could keep records of another leader.
             let epoch = batch.header.partition_leader_epoch;
             let begins_epoch = std::mem::replace(&mut copying.epoch, epoch) != epoch;
-            let keep_empty = begins_epoch || is_last && batch.range().end == bytes.len();
+            let ends_segment = is_last && batch.range().end == bytes.len();
+            let keep_empty = begins_epoch || ends_segment;
             let (kept, aborted) = self
                 .filter
                 .apply(&batch, &mut self.transactions, keep_empty)
                 .map_err(|error| corrupt(&error))?;
+
             if let Some(aborted) = aborted {
                 copying.output.push_aborted(aborted);
             }
@@ -283,6 +288,7 @@ impl Cleaning {
                 }
             }
         }
+
         let read = bytes.len() as u64;
         self.reader.pass(read);
         let written = copying.output.write()?;

@@ -48,7 +48,8 @@ impl MetaProperties {
 
     fn parse(text: &str) -> Result<Self, String> {
         let mut found = Self { version: 0, cluster_id: None, node_id: None, directory_id: None };
-        let (mut broker_id, mut node_id) = (None, None);
+        let mut broker_id = None;
+        let mut node_id = None;
         for (key, value) in properties(text) {
             match key.as_str() {
                 "version" => {
@@ -69,6 +70,7 @@ impl MetaProperties {
                 _ => {}
             }
         }
+
         found.node_id = if found.version == 0 { broker_id } else { node_id };
         if found.version == 1 {
             if found.cluster_id.is_none() {
@@ -107,24 +109,31 @@ fn node(key: &str, value: &str) -> Result<NodeId, String> {
 /// Parses Java properties as written by programs: comments, `key=value`, `key: value` and backslash escapes.
 /// Continuation lines and `\u` escapes are not supported.
 fn properties(text: &str) -> impl Iterator<Item = (String, String)> + '_ {
-    text.lines().map(str::trim_start).filter(|line| !line.is_empty() && !line.starts_with(['#', '!'])).map(
-        |line| {
-            let (mut key, mut value, mut in_value, mut escape) = (String::new(), String::new(), false, false);
-            for c in line.chars() {
-                let part = if in_value { &mut value } else { &mut key };
-                match c {
-                    _ if escape => {
-                        part.push(c);
-                        escape = false;
-                    }
-                    '\\' => escape = true,
-                    '=' | ':' if !in_value => in_value = true,
-                    _ => part.push(c),
-                }
+    text.lines()
+        .map(str::trim_start)
+        .filter(|line| !line.is_empty() && !line.starts_with(['#', '!']))
+        .map(split_property)
+}
+
+/// Splits a line into its key and its value, and removes the backslashes of escaped characters.
+fn split_property(line: &str) -> (String, String) {
+    let mut key = String::new();
+    let mut value = String::new();
+    let mut in_value = false;
+    let mut is_escaped = false;
+    for c in line.chars() {
+        let part = if in_value { &mut value } else { &mut key };
+        match c {
+            _ if is_escaped => {
+                part.push(c);
+                is_escaped = false;
             }
-            (key.trim().to_owned(), value.trim().to_owned())
-        },
-    )
+            '\\' => is_escaped = true,
+            '=' | ':' if !in_value => in_value = true,
+            _ => part.push(c),
+        }
+    }
+    (key.trim().to_owned(), value.trim().to_owned())
 }
 
 fn escaped(value: &str) -> String {

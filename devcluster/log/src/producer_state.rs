@@ -199,6 +199,7 @@ impl ProducerState {
     ) -> Result<Checked, AppendError> {
         let Some(id) = header.producer_id else { return Ok(Checked::New) };
         let Some(producer) = self.producers.get(&id) else { return Ok(Checked::New) };
+
         if effect == ProducerEffect::Data
             && origin == Origin::Client
             && let Some(batch) = producer.find(header)
@@ -209,6 +210,7 @@ impl ProducerState {
                 timestamp: batch.timestamp,
             });
         }
+
         if effect != ProducerEffect::Nothing && producer.is_ahead_of(header.producer_epoch, origin) {
             return Err(AppendError::InvalidProducerEpoch {
                 producer: id,
@@ -216,6 +218,7 @@ impl ProducerState {
                 current: producer.epoch,
             });
         }
+
         match effect {
             ProducerEffect::Nothing => {}
             ProducerEffect::Data => {
@@ -394,7 +397,8 @@ impl Producer {
 
     /// Returns the batch with the same epoch and sequence numbers.
     fn find(&self, header: &BatchHeader) -> Option<&Sequenced> {
-        let (first, last) = (header.base_sequence?, header.last_sequence()?);
+        let first = header.base_sequence?;
+        let last = header.last_sequence()?;
         if header.producer_epoch != self.epoch {
             return None;
         }

@@ -221,7 +221,8 @@ impl Entry {
 
 /// Returns the start and end of the requested batches in `bytes`, and true if a batch after them was omitted.
 pub(crate) fn select(bytes: &[u8], span: &Span) -> (usize, usize, bool) {
-    let (mut start, mut end) = (None, 0);
+    let mut start = None;
+    let mut end = 0;
     for batch in Batches::new(bytes).map_while(Result::ok) {
         let next = batch.header.next_offset();
         let range = batch.range();
@@ -229,9 +230,11 @@ pub(crate) fn select(bytes: &[u8], span: &Span) -> (usize, usize, bool) {
             end = range.end;
             continue;
         }
+
         let from = *start.get_or_insert(range.start);
         let is_first = from == range.start;
-        if next > span.below || (range.end - from > span.max_bytes && !(is_first && span.at_least_one)) {
+        let is_too_large = range.end - from > span.max_bytes && !(is_first && span.at_least_one);
+        if next > span.below || is_too_large {
             return (from, range.start, true);
         }
         end = range.end;

@@ -71,6 +71,7 @@ pub(crate) fn validate(
     check_header(&header, origin, config)?;
     let payload = batch.payload(Limit::default()).map_err(of_records)?;
     let largest = check_records(&header, &payload, origin, config, now_ms)?;
+
     let (timestamp_type, max_timestamp) = match config.timestamp_type {
         TimestampType::LogAppendTime => (TimestampType::LogAppendTime, now_ms),
         TimestampType::CreateTime => (TimestampType::CreateTime, largest),
@@ -82,6 +83,7 @@ pub(crate) fn validate(
         _ => None,
     };
     let valid = Valid { header, rewritten, max_timestamp, timestamp_type };
+
     if valid.size() > config.segment_bytes as usize {
         return Err(AppendError::LargerThanSegment {
             bytes: valid.size(),
@@ -163,7 +165,9 @@ fn check_records(
     let needs_key = config.cleanup.compact && !header.attributes.is_control();
     let is_compressed = header.attributes.codec().is_ok_and(|codec| codec != Codec::None);
     let accepted = accepted_timestamps(origin, config, now_ms);
-    let (mut keyless, mut out_of_range) = (Vec::new(), Vec::new());
+
+    let mut keyless = Vec::new();
+    let mut out_of_range = Vec::new();
     let mut largest = -1;
     for (index, record) in (0..).zip(payload.records()) {
         let record = record.map_err(of_records)?;
@@ -176,6 +180,7 @@ fn check_records(
                 record.size, config.max_decompressed_bytes
             )));
         }
+
         largest = largest.max(record.timestamp_ms);
         if needs_key && record.key.is_none() && keyless.len() < MAX_RECORD_ERRORS {
             let message = "a compacted topic needs a key in every record".to_owned();
@@ -193,6 +198,7 @@ fn check_records(
             out_of_range.push(RecordError { index, message });
         }
     }
+
     if !keyless.is_empty() {
         return Err(AppendError::InvalidRecord {
             reason: "records without a key in a compacted topic".to_owned(),

@@ -78,14 +78,16 @@ impl Filter {
         if transactions.pass_data(header) {
             return Ok(true);
         }
+
         // The first batch is always added, even beyond the memory limit. Otherwise the cleaning could never make
         // progress.
-        let must = self.mapped_to <= first_dirty;
+        let is_first_batch = self.mapped_to <= first_dirty;
         for (index, record) in batch.payload(Limit::default())?.records().enumerate() {
             offer_cpu(index);
             let record = record?;
-            if let Some(key) = record.key.filter(|_| record.offset >= first_dirty)
-                && !self.map.insert(key, record.offset, must)
+            if record.offset >= first_dirty
+                && let Some(key) = record.key
+                && !self.map.insert(key, record.offset, is_first_batch)
             {
                 return Ok(false);
             }
@@ -151,6 +153,7 @@ impl Filter {
             has_tombstones |= kept && role == Role::Data && record.value.is_none();
             stays.push(kept);
         }
+
         if !stays.contains(&true) {
             return Ok(match keep_empty {
                 true if stays.is_empty() => Kept::All,
@@ -158,13 +161,15 @@ impl Filter {
                 false => Kept::Nothing,
             });
         }
+
         let needs_horizon = has_tombstones || role == Role::Unneeded;
-        let horizon = needs_horizon && header.delete_horizon_ms().is_none();
-        if !horizon && !stays.contains(&false) {
+        let sets_horizon = needs_horizon && header.delete_horizon_ms().is_none();
+        if !sets_horizon && !stays.contains(&false) {
             return Ok(Kept::All);
         }
+
         let retention = i64::try_from(self.delete_retention.as_millis()).unwrap_or(i64::MAX);
-        let horizon = horizon.then(|| self.now_ms.saturating_add(retention));
+        let horizon = sets_horizon.then(|| self.now_ms.saturating_add(retention));
         let stays = |index: usize| {
             offer_cpu(index);
             stays[index]

@@ -46,9 +46,11 @@ impl Transactions {
     /// Passes a data batch. Returns true if its transaction was aborted.
     pub(crate) fn pass_data(&mut self, header: &BatchHeader) -> bool {
         self.advance(header.last_offset());
-        let Some(producer) = header.producer_id.filter(|_| header.attributes.is_transactional()) else {
+        if !header.attributes.is_transactional() {
             return false;
-        };
+        }
+        let Some(producer) = header.producer_id else { return false };
+
         if let Some(aborted) = self.aborted.get_mut(&producer) {
             aborted.has_batches = true;
             return true;

@@ -82,7 +82,8 @@ impl<const N: usize> Entries<N> {
     }
 
     fn partition_point(&self, is_before: impl Fn(&[u8; N]) -> bool) -> io::Result<u64> {
-        let (mut low, mut high) = (0, self.count);
+        let mut low = 0;
+        let mut high = self.count;
         while low < high {
             let middle = low + (high - low) / 2;
             if is_before(&self.entry(middle)?) {

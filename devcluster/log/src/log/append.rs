@@ -54,10 +54,12 @@ impl Log {
             let incoming = Incoming { range: 0..batch.len(), header, effect: ProducerEffect::Nothing };
             return Ok(self.append_placed(batch, &[incoming], now)?);
         }
+
         let valid = validate(batch, origin, &self.config, now.wall_ms)?;
         let effect = ProducerEffect::of(&Batch::parse(batch).map_err(|error| corrupt(&error))?)
             .map_err(|error| corrupt(&error))?;
         let log_append_time = self.config.timestamp_type == TimestampType::LogAppendTime;
+
         let checked = match self.producers.check(&valid.header, effect, origin) {
             Err(error @ AppendError::OutOfOrderSequence { found, last, .. }) if found <= last => {
                 self.find_older(&valid.header).ok_or(error)?
@@ -76,6 +78,7 @@ impl Log {
                 });
             }
         }
+
         let placed = valid.place(batch, self.end, epoch).map_err(|error| corrupt(&error))?;
         let header = BatchHeader::parse(&placed).map_err(|error| corrupt(&error))?;
         let incoming = Incoming { range: 0..placed.len(), header, effect };
@@ -104,10 +107,11 @@ impl Log {
 
     /// Searches for a batch from an offset on. Reads a limited number of bytes.
     fn find_from(&self, from: Offset, is_wanted: impl Fn(&BatchHeader) -> bool) -> Option<BatchHeader> {
-        let (mut at, mut left) = (from.max(self.start), OLDER_BYTES);
-        while at < self.end && left > 0 {
+        let mut at = from.max(self.start);
+        let mut bytes_left = OLDER_BYTES;
+        while at < self.end && bytes_left > 0 {
             // A read returns only batches of one segment.
-            let bytes = self.read(at, left, true, self.end).ok()?;
+            let bytes = self.read(at, bytes_left, true, self.end).ok()?;
             let before = at;
             for header in Batches::new(&bytes).map_while(Result::ok).map(|batch| batch.header) {
                 if is_wanted(&header) {
@@ -115,7 +119,7 @@ impl Log {
                 }
                 at = header.next_offset();
             }
-            left = left.saturating_sub(bytes.len());
+            bytes_left = bytes_left.saturating_sub(bytes.len());
             if at == before {
                 break;
             }
@@ -154,10 +158,12 @@ impl Log {
                     found: batch.header.base_offset,
                 });
             }
+
             next = batch.header.next_offset();
             let effect = ProducerEffect::of(&batch).map_err(|error| corrupt(&error))?;
             incoming.push(Incoming { range: batch.range(), header: batch.header, effect });
         }
+
         let start = self.start;
         match incoming.first().map(|first| first.header.base_offset) {
             Some(base) if base < start => {
@@ -198,6 +204,7 @@ impl Log {
             log_start: self.start,
             duplicate: false,
         };
+
         let mut rest = incoming;
         while let Some(first) = rest.first() {
             self.make_dir()?;
@@ -207,9 +214,10 @@ impl Log {
             if active.is_full_for(Placed::of(&first.header), &self.config, max_age, now.wall_ms) {
                 // Offsets removed by compaction are assigned to the new segment, unless its index cannot represent the
                 // difference.
-                let reaches = first.header.last_offset() - self.end <= i64::from(i32::MAX);
-                self.roll_to(if reaches { self.end } else { self.end.max(base) }, now)?;
+                let fits_index = first.header.last_offset() - self.end <= i64::from(i32::MAX);
+                self.roll_to(if fits_index { self.end } else { self.end.max(base) }, now)?;
             }
+
             let (run, after) = rest.split_at(self.run_length(rest));
             rest = after;
             let Some(last) = run.last() else { break };
@@ -222,12 +230,14 @@ impl Log {
             let placed = run.iter().map(|batch| Placed::of(&batch.header));
             active.append(&self.dir, &written, placed, interval)?;
             self.changed = true;
+
             for batch in run {
                 self.note(&batch.header, batch.effect)?;
             }
             self.tail.push(base, self.end, written);
             appended.last_offset = self.end - 1;
         }
+
         let unflushed = u64::try_from(self.end - self.recovery_point).unwrap_or_default();
         if self.config.flush_messages.is_some_and(|most| unflushed >= most) {
             self.flush_now()?;

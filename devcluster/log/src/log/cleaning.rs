@@ -87,6 +87,7 @@ impl Log {
         let active = self.segments.len() - 1;
         let mut end = self.segment_of(last_stable).min(active);
         let dirty = self.segment_of(first_dirty).min(end);
+
         let oldest_ms = |lag: std::time::Duration| {
             let lag = i64::try_from(lag.as_millis()).unwrap_or(i64::MAX);
             now.wall_ms.saturating_sub(lag)
@@ -100,6 +101,7 @@ impl Log {
                 }
             }
         }
+
         let mut is_overdue = false;
         if self.config.max_compaction_lag != std::time::Duration::MAX {
             let oldest = oldest_ms(self.config.max_compaction_lag);
@@ -108,6 +110,7 @@ impl Log {
                 is_overdue |= first.is_some_and(|first| first > 0 && first < oldest);
             }
         }
+
         let bytes = |segments: &[Segment]| segments.iter().map(Segment::size).sum();
         let first_uncleanable = self.segments[end].base;
         let clean = self.segments.partition_point(|segment| segment.base < first_dirty);

@@ -23,6 +23,7 @@ impl Log {
         if !self.made || (self.recovery_point >= self.end && names_synced) {
             return Ok(None);
         }
+
         let mut files: Vec<Arc<dyn DiskFile>> = Vec::new();
         // A segment gets its index files when it is closed, which can be after all its records were flushed.
         let from =
@@ -38,6 +39,7 @@ impl Log {
                 self.dir.push_existing(segment.next, FileKind::ProducerSnapshot, &mut files);
             }
         }
+
         if let Some(epochs) = self.epochs_to_save() {
             files.push(Arc::new(epochs));
         }
@@ -50,6 +52,7 @@ impl Log {
                 files.push(Arc::new(DirSync { disk: Arc::clone(&self.dir.disk), path: path.to_owned() }));
             }
         }
+
         let mark = FlushMark {
             up_to: self.end,
             truncations: self.truncations,
@@ -117,13 +120,18 @@ impl Log {
             return Ok(());
         }
         self.complete()?;
+
         // A flush leaves out the indexes of the active segment, which are written only now.
         let mut files: Vec<Arc<dyn DiskFile>> = Vec::new();
-        if let Some(active) = self.segments.last().filter(|_| self.made && self.changed) {
+        if self.made
+            && self.changed
+            && let Some(active) = self.segments.last()
+        {
             for kind in [FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::TransactionIndex] {
                 self.dir.push_existing(active.base, kind, &mut files);
             }
         }
+
         for file in &files {
             file.sync().at("sync", &self.dir.path)?;
         }

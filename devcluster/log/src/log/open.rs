@@ -52,6 +52,7 @@ impl Log {
         let found = found.unwrap_or_default();
         let mut repaired = Vec::new();
         let epochs = if exists { read_epochs(&dir, &mut repaired)? } else { EpochCache::default() };
+
         let mut log = Self {
             dir,
             topic_id: open.topic_id,
@@ -76,12 +77,13 @@ impl Log {
             deleted_files: Vec::new(),
             seen: open.now,
         };
+
         if exists {
             log.make_dir()?;
         }
         let recovered = log.load(&found, open.clean, repaired)?;
         // Without a directory, the checkpoint belongs to an earlier log with the same name.
-        let log_start = open.log_start.filter(|_| exists);
+        let log_start = if exists { open.log_start } else { None };
         log.finish_opening(open.clean && recovered == Recovered::default(), log_start)?;
         Ok((log, recovered))
     }
@@ -96,7 +98,7 @@ impl Log {
         let segments: Vec<(Offset, u64)> = found.logs.iter().map(|(base, size)| (*base, *size)).collect();
         let unindexed =
             segments.iter().position(|(base, _)| !found.indexed.contains(base)).unwrap_or(segments.len());
-        let from = if clean {
+        let first_unchecked = if clean {
             unindexed
         } else {
             // If the recovery point is the base offset of a segment, the indexes of the segment before it may have been
@@ -104,12 +106,14 @@ impl Log {
             let unflushed = segments.partition_point(|(base, _)| *base < self.recovery_point);
             unflushed.saturating_sub(1).min(unindexed)
         };
-        let (trusted, mut unchecked) = segments.split_at(from);
+        let (trusted, mut unchecked) = segments.split_at(first_unchecked);
+
         repaired.extend(self.repair(trusted, found.has_transaction_index)?);
         for (at, (base, size)) in trusted.iter().enumerate() {
             let next = segments.get(at + 1).map_or(*base, |(next, _)| *next);
             self.segments.push(Segment::sealed(*base, next, *size, self.seen.wall_ms));
         }
+
         if unchecked.is_empty()
             && let Some((base, size)) = trusted.last()
         {
@@ -131,21 +135,24 @@ impl Log {
     fn check(&mut self, unchecked: &[(Offset, u64)]) -> Result<Recovered, LogError> {
         let mut recovered = Recovered::default();
         let Some((first, _)) = unchecked.first() else { return Ok(recovered) };
+
         self.epochs.truncate_from_end(*first);
         let trusted = self.snapshots.partition_point(|offset| offset <= first);
         let untrusted = self.snapshots.split_off(trusted);
         self.rebuild_producers(*first)?;
         self.changed = true;
         self.epochs_file.changed();
+
         let mut was_compacted = false;
         for (at, (base, size)) in unchecked.iter().enumerate() {
             // Only compaction creates gaps, and never only at the end of a segment. Any other gap means that the end of
             // the previous segment was lost.
-            let hole = at > 0 && *base > self.end && !was_compacted;
-            if hole || *base < self.end {
+            let follows_gap = at > 0 && *base > self.end && !was_compacted;
+            if follows_gap || *base < self.end {
                 recovered.dropped_segments = self.drop_segments(&unchecked[at..])?;
                 break;
             }
+
             if at > 0 {
                 self.seal_checked(*base)?;
             }
@@ -158,6 +165,7 @@ impl Log {
                 break;
             }
         }
+
         self.delete_unconfirmed_snapshots(untrusted)?;
         Ok(recovered)
     }
@@ -357,7 +365,9 @@ impl DirContent {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error).at("list", &dir.path),
         };
-        let (mut swaps, mut swapped_indexes) = (BTreeMap::new(), Vec::new());
+
+        let mut swaps = BTreeMap::new();
+        let mut swapped_indexes = Vec::new();
         let has_topic_id = partition_metadata::read(dir.disk.as_ref(), &dir.path)?.is_some();
         let mut found = Self { has_topic_id, ..Self::default() };
         let mut indexes: BTreeSet<(Offset, FileKind)> = BTreeSet::new();
@@ -385,12 +395,14 @@ impl DirContent {
                 }
             }
         }
+
         for (base, size) in &swaps {
             found.swap_in(dir, (*base, *size), &swapped_indexes, &mut indexes)?;
         }
         for (base, kind) in swapped_indexes.iter().filter(|(base, _)| !swaps.contains_key(base)) {
             dir.remove(&dir.leftover(*base, *kind, Leftover::Swap))?;
         }
+
         for (base, kind) in &indexes {
             found.has_transaction_index |= *kind == FileKind::TransactionIndex;
             if !found.logs.contains_key(base) {

@@ -152,6 +152,7 @@ impl Log {
             let found = segment.find_timestamp(&self.dir, position, at_least)?;
             let Some((position, header)) = found else { return Ok(None) };
             next = Some(position + header.size as u64);
+
             let bytes = segment.batch_at(&self.dir, position, &header)?;
             let corrupt = |error: kr_wire::batch::BatchError| {
                 let path = self.dir.file(segment.base, FileKind::Log);
@@ -159,6 +160,7 @@ impl Log {
             };
             let batch = Batch::parse(&bytes).map_err(corrupt)?;
             let payload = batch.payload(Limit::default()).map_err(corrupt)?;
+
             for record in payload.records() {
                 let record = record.map_err(corrupt)?;
                 if fits(record.timestamp_ms) && record.offset >= self.start {

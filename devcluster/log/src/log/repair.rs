@@ -106,11 +106,15 @@ impl Log {
         size: u64,
         replay: &mut Replay,
     ) -> Result<Option<BTreeMap<Offset, Abort>>, LogError> {
-        let (file, path) = (self.dir.open(base, FileKind::Log, false)?, self.dir.file(base, FileKind::Log));
+        let file = self.dir.open(base, FileKind::Log, false)?;
+        let path = self.dir.file(base, FileKind::Log);
         let mut scan = Scan::new(file.as_ref(), &path, 0, size, scan::HEADERS);
         let mut aborts = BTreeMap::new();
+
         while let Some(Ok(header)) = scan.header()? {
-            if let Some(producer) = header.producer_id.filter(|_| header.attributes.is_transactional()) {
+            if header.attributes.is_transactional()
+                && let Some(producer) = header.producer_id
+            {
                 let effect = if header.attributes.is_control() {
                     let batch = scan.batch()?.and_then(Result::ok).filter(|batch| batch.verify_crc().is_ok());
                     let Some(Ok(effect)) = batch.map(|batch| ProducerEffect::of(&batch)) else {
@@ -120,6 +124,7 @@ impl Log {
                 } else {
                     ProducerEffect::Data
                 };
+
                 let transaction = replay.producers.apply(&header, effect);
                 if let ProducerEffect::Marker { commit, .. } = effect {
                     let previous_marker = replay.last_markers.insert(producer, header.last_offset());
@@ -130,6 +135,7 @@ impl Log {
             }
             scan.pass(&header);
         }
+
         replay.producers.forget_ended_below(Offset(i64::MAX));
         Ok((scan.position() == size).then_some(aborts))
     }

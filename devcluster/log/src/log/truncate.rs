@@ -16,6 +16,7 @@ impl Log {
         if offset < self.first_segment_base() {
             return self.truncate_fully_and_start_at(offset);
         }
+
         let mut epochs_end = offset;
         if offset < self.end {
             self.forget_after_truncation(offset);
@@ -28,6 +29,7 @@ impl Log {
                 }
                 self.dir.sync()?;
             }
+
             let interval = self.config.index_interval_bytes;
             let active = self.segments.last_mut().expect("a log has at least one segment");
             // The next flush must include the truncated file, even if a new segment starts at this offset.
@@ -39,11 +41,13 @@ impl Log {
                 // restarts at that offset.
                 return self.truncate_fully_and_start_at(self.start);
             }
+
             self.start = self.start.min(self.end);
             self.drop_snapshots_above(self.end)?;
             self.rebuild_producers(self.end)?;
             epochs_end = self.end;
         }
+
         // The next flush updates the file. It may be outdated until then: opening the log removes epochs after the log
         // end offset, and recovery restores the epochs from all batches after the recovery point.
         if self.epochs.truncate_from_end(epochs_end) {

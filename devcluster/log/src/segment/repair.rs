@@ -29,13 +29,18 @@ impl Segment {
         {
             return Ok((Vec::new(), last));
         }
-        let (mut rebuilt, mut last) = (Self::new(self.base, self.created_ms), None);
+
+        let mut rebuilt = Self::new(self.base, self.created_ms);
+        let mut last = None;
         let end = self.for_each_header(dir, 0, |_, header| {
             rebuilt.note(Placed::of(header), interval_bytes);
             last = Some(*header);
         })?;
+
         let mut changed = Vec::new();
-        if let (Index::Building(index), true) = (&mut rebuilt.index, end == self.size) {
+        if end == self.size
+            && let Index::Building(index) = &mut rebuilt.index
+        {
             let (new_offsets, new_times) = index.finish();
             for (kind, old, new) in
                 [(FileKind::OffsetIndex, offsets, new_offsets), (FileKind::TimeIndex, times, new_times)]
@@ -51,8 +56,10 @@ impl Segment {
 
     /// Compares the last entries of both indexes with the batches, from the one with the largest timestamp on.
     fn check_index(&self, dir: &Dir, index: &Building) -> Result<Checked, LogError> {
-        let (entry, largest) = (index.last_offset_entry(), index.largest());
+        let entry = index.last_offset_entry();
+        let largest = index.largest();
         let from = largest.map_or(0, |largest| index.position_of(largest.relative));
+
         let mut indexed: Option<Offset> = None;
         let mut last: Option<BatchHeader> = None;
         let mut latest = NO_TIMESTAMP;
@@ -63,6 +70,7 @@ impl Segment {
             latest = latest.max(header.max_timestamp);
             last = Some(*header);
         })?;
+
         let offset = |relative: u32| self.base + i64::from(relative);
         let exists = |relative: u32| last.is_some_and(|last| offset(relative) <= last.last_offset());
         // Kafka may index several batches at once, with the position of the first and the offset of the last.

@@ -90,6 +90,7 @@ impl Content {
                 self.bytes[change.at..end].copy_from_slice(&change.overwritten[..end - change.at]);
             }
         }
+
         if let (Some(chance), Some(last)) = (torn, self.pending.last())
             && last.written > 0
         {
