@@ -106,7 +106,8 @@ fn require_metadata_version(subject: &str, needed: i16, chosen: i16) -> Result<(
     if chosen >= needed {
         return Ok(());
     }
-    let (needed, chosen) = (version_text(needed), version_text(chosen));
+    let needed = version_text(needed);
+    let chosen = version_text(chosen);
     Err(format!("{subject} needs {METADATA_VERSION} {needed} or later, not {chosen}"))
 }
 

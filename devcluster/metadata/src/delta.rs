@@ -98,7 +98,8 @@ impl Delta {
     }
 
     fn compare_topics(&mut self, old: &Image, new: &Image) {
-        let (old, new) = (old.topic_map(), new.topic_map());
+        let old = old.topic_map();
+        let new = new.topic_map();
         self.deleted.extend(old.iter().filter(|(id, _)| !new.contains_key(id)).map(|(_, t)| Arc::clone(t)));
         for (id, topic) in new {
             match old.get(id) {

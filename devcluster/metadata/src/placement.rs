@@ -141,6 +141,7 @@ impl Placer {
             self.shuffle(rng);
         }
         self.epoch += 1;
+
         let count = self.racks.len();
         let mut placed = Vec::with_capacity(replicas);
         let leader_rack = (0..count).map(|step| (self.offset + step) % count).find_map(|rack| {
@@ -148,6 +149,7 @@ impl Placer {
             placed.push(leader);
             Some(rack)
         });
+
         let mut rack = self.offset;
         let mut skip_leader_rack = true;
         let mut empty_racks = 0;
@@ -167,6 +169,7 @@ impl Placer {
             }
             rack = (rack + 1) % count;
         }
+
         self.offset = (self.offset + 1) % count;
         self.since_shuffle += 1;
         placed

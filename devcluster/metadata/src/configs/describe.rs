@@ -33,7 +33,10 @@ impl DescribeOptions<'_> {
     }
 
     fn documentation(&self, key: Option<&Key>) -> Option<StrBytes> {
-        let key = key.filter(|_| self.documentation)?;
+        if !self.documentation {
+            return None;
+        }
+        let key = key?;
         let remark = if key.has_effect { "" } else { " Accepted for compatibility; has no effect here." };
         Some(StrBytes::from(format!("{}{remark}", key.doc)))
     }
@@ -58,10 +61,11 @@ fn result(
 ) -> DescribeConfigsResourceResult {
     // An unknown key may contain a secret.
     let sensitive = key.is_none_or(Key::is_sensitive);
+    let shown_value = if sensitive { None } else { value };
     let listed = if options.synonyms { synonyms } else { Vec::new() };
     DescribeConfigsResourceResult::default()
         .with_name(StrBytes::from(name.to_owned()))
-        .with_value(value.filter(|_| !sensitive).map(StrBytes::from))
+        .with_value(shown_value.map(StrBytes::from))
         .with_config_source(source as i8)
         .with_is_sensitive(sensitive)
         .with_synonyms(listed.into_iter().map(synonym_result).collect())

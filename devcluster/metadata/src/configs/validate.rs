@@ -35,6 +35,7 @@ pub fn validate_topic(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
         let unknown = || InvalidValue::because(format!("Unknown topic config name: {name}"));
         check(topic_key(name).ok_or_else(unknown)?, value)?;
     }
+
     let effective = |key: &str| match values.get(key) {
         Some(own) => own.trim().parse::<i64>().ok(),
         None => scope.topic_default(key).trim().parse().ok(),
@@ -62,6 +63,7 @@ pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
             value,
         )?;
     }
+
     let own = |name: &str| values.get(name).and_then(|value| value.trim().parse::<i64>().ok());
     for name in BOUNDED {
         let Some(value) = own(name) else { continue };
@@ -73,14 +75,16 @@ pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
             return Err(InvalidValue::because(reason));
         }
     }
+
     let standbys = scope.broker_i64("group.streams.max.standby.replicas");
     if own("streams.num.standby.replicas").is_some_and(|value| value > standbys) {
         let reason = format!("streams.num.standby.replicas must be less than or equal to {standbys}");
         return Err(InvalidValue::because(reason));
     }
+
     for protocol in ["consumer", "share", "streams"] {
-        let (session, heartbeat) =
-            (format!("{protocol}.session.timeout.ms"), format!("{protocol}.heartbeat.interval.ms"));
+        let session = format!("{protocol}.session.timeout.ms");
+        let heartbeat = format!("{protocol}.heartbeat.interval.ms");
         if own(&session).is_none() && own(&heartbeat).is_none() {
             continue;
         }
@@ -89,6 +93,7 @@ pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
             return Err(InvalidValue::because(format!("{session} must be greater than {heartbeat}")));
         }
     }
+
     let tags: Vec<&str> =
         list(values.get("streams.rack.aware.assignment.tags").map_or("", String::as_str)).collect();
     if tags.iter().enumerate().any(|(index, tag)| tags[..index].contains(tag)) {
@@ -132,12 +137,14 @@ pub fn validate_client_metrics(values: &BTreeMap<String, String>) -> Result<(), 
         "client_source_address",
         "client_source_port",
     ];
+
     for (name, value) in values {
         let key = CLIENT_METRICS_KEYS.iter().find(|key| key.name == name);
         let unknown = format!("Unknown client metrics configuration: {name}");
         let checked = check(key.ok_or_else(|| Refusal::new(ErrorCode::INVALID_REQUEST, unknown))?, value);
         checked.map_err(|error| Refusal::new(ErrorCode::INVALID_CONFIG, error.to_string()))?;
     }
+
     let interval = values.get("interval.ms").and_then(|value| value.trim().parse::<i64>().ok());
     if let Some(interval) = interval.filter(|interval| !(100..=3_600_000).contains(interval)) {
         let message = format!(
@@ -145,6 +152,7 @@ pub fn validate_client_metrics(values: &BTreeMap<String, String>) -> Result<(), 
         );
         return Err(Refusal::new(ErrorCode::INVALID_REQUEST, message));
     }
+
     for pattern in list(values.get("match").map_or("", String::as_str)) {
         let parts: Vec<&str> = pattern.split('=').map(str::trim).collect();
         if !matches!(parts[..], [selector, value] if SELECTORS.contains(&selector) && !value.is_empty()) {
@@ -183,6 +191,7 @@ pub fn validate_broker_change(
     let Some(key) = broker_key(of_listener.unwrap_or(name)) else {
         return Ok(());
     };
+
     let refuse = |reason: &str| Err(InvalidValue::because(format!("{reason}: [{name}]")));
     match key.update {
         Update::ReadOnly => return refuse("Cannot update these configs dynamically"),
@@ -198,6 +207,7 @@ pub fn validate_broker_change(
         }
         Update::PerBroker | Update::ClusterWide => {}
     }
+
     let Some(value) = value else { return Ok(()) };
     check(key, value)?;
     let number = value.trim().parse::<i64>().ok();
@@ -205,7 +215,10 @@ pub fn validate_broker_change(
         let reason = "log.retention.ms must be unlimited (-1) or, greater than or equal to 1";
         return Err(InvalidValue::because(reason));
     }
-    if let Some(threads) = number.filter(|_| THREADS.contains(&name)) {
+
+    if THREADS.contains(&name)
+        && let Some(threads) = number
+    {
         let current = scope.broker_i64(name);
         let bound = if threads < current / 2 {
             format!("value should be at least half the current value {current}")

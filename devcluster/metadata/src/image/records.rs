@@ -21,7 +21,7 @@ fn nullable(nodes: &[NodeId]) -> Option<Vec<NodeId>> {
 impl Partition {
     /// Returns the record that restores this partition, for this `metadata.version`.
     pub fn to_record(&self, topic: &Topic, index: i32, metadata_version: i16) -> PartitionRecord {
-        let elr = metadata_version >= gate::ELR;
+        let has_elr = metadata_version >= gate::ELR;
         let recovering = self.recovering && metadata_version >= gate::LEADER_RECOVERY;
         PartitionRecord {
             partition_id: index.into(),
@@ -43,8 +43,8 @@ impl Partition {
             } else {
                 Vec::new()
             },
-            eligible_leader_replicas: nullable(&self.elr).filter(|_| elr),
-            last_known_elr: nullable(&self.last_known_elr).filter(|_| elr),
+            eligible_leader_replicas: if has_elr { nullable(&self.elr) } else { None },
+            last_known_elr: if has_elr { nullable(&self.last_known_elr) } else { None },
         }
     }
 }
@@ -58,10 +58,12 @@ impl Image {
         if let Some(before) = &self.before {
             return before.records();
         }
+
         let version = self.metadata_version().unwrap_or(features::MIN_METADATA_VERSION);
         let partitions: usize = self.topics().map(|t| t.partitions.len() + 1).sum();
         let mut out = Vec::with_capacity(partitions + 64);
         self.feature_records(&mut out);
+
         for broker in self.brokers() {
             let mut record = broker.to_record();
             if version < gate::DIRECTORIES {
@@ -73,15 +75,18 @@ impl Image {
         if version >= gate::CONTROLLER_REGISTRATION {
             out.extend(self.controllers().map(|c| c.to_record().into()));
         }
+
         for topic in self.topics() {
             out.push(TopicRecord { name: topic.name.to_string(), topic_id: topic.id }.into());
             out.extend(topic.partitions.iter().map(|(i, p)| p.to_record(topic, i.0, version).into()));
         }
+
         out.extend(self.configs.records().map(MetadataRecord::from));
         out.extend(self.security.quota_records().map(MetadataRecord::from));
         if let Some(next_producer_id) = self.next_producer_id {
-            let (broker_id, broker_epoch) = (NodeId(-1), BrokerEpoch(-1));
-            out.push(ProducerIdsRecord { broker_id, broker_epoch, next_producer_id }.into());
+            let record =
+                ProducerIdsRecord { broker_id: NodeId(-1), broker_epoch: BrokerEpoch(-1), next_producer_id };
+            out.push(record.into());
         }
         out.extend(self.acls().values().cloned().map(MetadataRecord::from));
         if version >= gate::SCRAM {

@@ -99,7 +99,8 @@ impl RecentStates {
         if let Some(known) = self.0.iter().find(|known| ***known == state) {
             return Arc::clone(known);
         }
-        let (state, recent) = (Arc::new(state), Arc::make_mut(&mut self.0));
+        let state = Arc::new(state);
+        let recent = Arc::make_mut(&mut self.0);
         recent.truncate(RECENT_STATES - 1);
         recent.push_front(Arc::clone(&state));
         state
@@ -156,7 +157,8 @@ impl Topics {
     }
 
     pub(super) fn change(&mut self, record: &PartitionChangeRecord) -> Result<(), ReplayError> {
-        let (id, index) = (record.topic_id, record.partition_id);
+        let id = record.topic_id;
+        let index = record.partition_id;
         let topic = self.get(id).ok_or(ReplayError::UnknownTopic { id })?;
         let before =
             topic.partitions.get(&index).ok_or(ReplayError::UnknownPartition { id, partition: index })?;
@@ -218,6 +220,7 @@ pub(crate) fn merge(before: &Partition, record: &PartitionChangeRecord) -> Resul
         }
         None => directories(replicas.len(), &before.directories),
     };
+
     Ok(Partition {
         directories: resized.ok_or_else(|| mismatch(record.topic_id, record.partition_id))?,
         replicas,
