@@ -54,7 +54,8 @@ impl AclFilter<'_> {
     }
 
     fn matches_name(&self, acl: &AccessControlEntryRecord) -> bool {
-        let (own, pattern) = (acl.resource_name.as_str(), acl.pattern_type);
+        let own = acl.resource_name.as_str();
+        let pattern = acl.pattern_type;
         match (self.pattern_type, self.resource_name) {
             (_, None) => self.pattern_type <= FILTER_MATCH || self.pattern_type == pattern,
             (FILTER_ANY, Some(name)) => name == own,
@@ -151,11 +152,8 @@ impl<'a> AclIndex<'a> {
 
     /// Returns the shortest list that contains all ACLs that a filter matches.
     fn candidates(&self, filter: &AclFilter<'_>) -> &[&'a AccessControlEntryRecord] {
-        let texts = [
-            filter.resource_name.filter(|_| filter.pattern_type != FILTER_MATCH),
-            filter.principal,
-            filter.host,
-        ];
+        let exact_name = if filter.pattern_type == FILTER_MATCH { None } else { filter.resource_name };
+        let texts = [exact_name, filter.principal, filter.host];
         let lists = self
             .by_text
             .iter()
@@ -192,6 +190,7 @@ fn entry(creation: &AclCreation) -> Result<AccessControlEntryRecord, Refusal> {
     if !Permission::from_wire(creation.permission_type).is_known() {
         return invalid("Invalid permission type");
     }
+
     let is_of_cluster = ResourceType::from_wire(creation.resource_type) == ResourceType::Cluster;
     if is_of_cluster && creation.resource_name.as_str() != CLUSTER_NAME {
         return invalid("The only valid name for the CLUSTER resource is kafka-cluster");
@@ -204,6 +203,7 @@ fn entry(creation: &AclCreation) -> Result<AccessControlEntryRecord, Refusal> {
             "Could not parse principal from the ACL: no colon is present separating the type from the name",
         );
     }
+
     Ok(AccessControlEntryRecord {
         resource_type: creation.resource_type,
         resource_name: creation.resource_name.to_string(),

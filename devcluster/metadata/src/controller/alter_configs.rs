@@ -99,16 +99,18 @@ impl Controller {
             let key = (resource.resource_type, resource.resource_name.clone());
             let outcome = check_unique_resource(&times, &key).and_then(|kind| {
                 check_unique_keys(resource.configs.iter().map(|c| &c.name))?;
-                let set = |c: &kr_wire::messages::alter_configs_request::AlterableConfig| {
+                let to_change = |c: &kr_wire::messages::alter_configs_request::AlterableConfig| {
                     let value = c.value.as_ref().ok_or_else(|| null_value(&c.name))?;
                     Ok((c.name.to_string(), Some(value.to_string())))
                 };
-                let mut changes = resource.configs.iter().map(set).collect::<Result<Changes, Refusal>>()?;
+                let mut changes =
+                    resource.configs.iter().map(to_change).collect::<Result<Changes, Refusal>>()?;
                 for old in self.image.configs().resource(kind, &key.1).into_iter().flat_map(BTreeMap::keys) {
                     changes.entry(old.clone()).or_insert(None);
                 }
                 self.change_configs(kind, &key.1, &changes)
             });
+
             let (code, message) = collect(&mut records, outcome);
             responses.push(
                 alter_configs_response::AlterConfigsResourceResponse::default()
@@ -118,6 +120,7 @@ impl Controller {
                     .with_resource_name(key.1),
             );
         }
+
         if request.validate_only {
             records.clear();
         }
@@ -175,11 +178,13 @@ impl Controller {
                 }
             }
         }
+
         // As in Kafka, a missing topic is reported only if the values are valid.
         match self.check_resource(kind, name) {
             Err(refusal) if refusal.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(refusal),
             checked => self.validate(kind, name, (&current, &wanted), changes).and(checked)?,
         }
+
         // Records for brokers are written even if the value is unchanged, because they make the broker reload its key
         // stores.
         let same = |key: &String, value: &Option<String>| current.get(key) == value.as_ref();
@@ -195,6 +200,7 @@ impl Controller {
                 .into()
             })
             .collect();
+
         let min_isr_changed = changes.get(MIN_ISR).is_some_and(|value| !same(&MIN_ISR.to_owned(), value));
         if min_isr_changed && self.image.elr_enabled() {
             // The set of eligible leader replicas depends on this minimum, so it is cleared.

@@ -32,6 +32,7 @@ impl Controller {
             let code = ErrorCode::STALE_BROKER_EPOCH.0;
             return Outcome::unchanged(AlterPartitionResponse::default().with_error_code(code));
         }
+
         let mut records = Vec::new();
         let mut topics = Vec::with_capacity(request.topics.len());
         for data in &request.topics {
@@ -54,6 +55,7 @@ impl Controller {
             let partitions = partitions.collect();
             topics.push(TopicData::default().with_topic_id(data.topic_id).with_partitions(partitions));
         }
+
         Outcome::split(records, AlterPartitionResponse::default().with_topics(topics))
     }
 

@@ -32,6 +32,7 @@ impl Controller {
         let Some(broker) = broker else {
             return refuse(ErrorCode::STALE_BROKER_EPOCH);
         };
+
         let mut records: Vec<MetadataRecord> = Vec::new();
         let mut directories = Vec::with_capacity(request.directories.len());
         for data in &request.directories {
@@ -54,6 +55,7 @@ impl Controller {
             }
             directories.push(DirectoryData::default().with_id(data.id).with_topics(topics));
         }
+
         let response = AssignReplicasToDirsResponse::default().with_directories(directories);
         Outcome::split(records, response)
     }

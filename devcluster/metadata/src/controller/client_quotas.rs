@@ -76,6 +76,7 @@ impl Controller {
         if operations.len() < entry.ops.len() {
             return Err(invalid("the request names a quota of the entity twice"));
         }
+
         let mut records = Vec::new();
         for (name, operation) in operations {
             let value = operation.value;
@@ -85,6 +86,7 @@ impl Controller {
                 };
                 check(name, value, *is_whole)?;
             }
+
             let current = self.image.quotas().get(&key).and_then(|values| values.get(name));
             let is_change = if operation.remove { current.is_some() } else { current != Some(&value) };
             if is_change {
@@ -109,7 +111,8 @@ impl Controller {
 fn entity(parts: &[request::EntityData]) -> Result<QuotaKey, Refusal> {
     let mut key = QuotaKey::new();
     for part in parts {
-        let (kind, name) = (part.entity_type.as_str(), part.entity_name.as_ref());
+        let kind = part.entity_type.as_str();
+        let name = part.entity_name.as_ref();
         if ![USER, CLIENT_ID, IP].contains(&kind) {
             return Err(invalid(format!("Unhandled client quota entity type: {kind}")));
         }
@@ -121,6 +124,7 @@ fn entity(parts: &[request::EntityData]) -> Result<QuotaKey, Refusal> {
         }
         key.push((kind.to_owned(), name.map(ToString::to_string)));
     }
+
     key.sort();
     match &key[..] {
         [] => Err(invalid("Invalid empty client quota entity")),

@@ -24,18 +24,19 @@ impl Controller {
         request: &CreatePartitionsRequest,
         mut call: Call,
     ) -> Outcome<CreatePartitionsResponse> {
+        let mut seen = BTreeSet::new();
+        let duplicates: BTreeSet<&str> =
+            request.topics.iter().map(|t| t.name.as_str()).filter(|name| !seen.insert(*name)).collect();
+
         let mut records = Vec::new();
         let mut results = Vec::with_capacity(request.topics.len());
-        let mut seen = BTreeSet::new();
-        let twice: BTreeSet<&str> =
-            request.topics.iter().map(|t| t.name.as_str()).filter(|name| !seen.insert(*name)).collect();
         let mut answered = BTreeSet::new();
         for topic in &request.topics {
             let name = topic.name.as_str();
             if !answered.insert(name) {
                 continue;
             }
-            let added = if twice.contains(name) {
+            let added = if duplicates.contains(name) {
                 Err(Refusal::new(ErrorCode::INVALID_REQUEST, "Duplicate topic in request."))
             } else {
                 self.added_partitions(topic).and_then(|added| call.budget.spend(added.len()).map(|()| added))
@@ -44,6 +45,7 @@ impl Controller {
             let result = CreatePartitionsTopicResult::default().with_name(topic.name.clone());
             results.push(result.with_error_code(code).with_error_message(message));
         }
+
         if records.len() > MAX_RECORDS {
             let refusal = Refusal::too_many_records();
             for result in &mut results {
@@ -63,8 +65,10 @@ impl Controller {
             .image
             .topic_by_name(&request.name)
             .ok_or_else(|| Refusal::from(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION))?;
-        let (id, current) = (topic.id, topic.partitions.len());
-        let size = topic.partitions.values().next().map_or(1, |p| p.replicas.len());
+        let id = topic.id;
+        let current = topic.partitions.len();
+        let replication_factor = topic.partitions.values().next().map_or(1, |p| p.replicas.len());
+
         let more = usize::try_from(request.count).ok().and_then(|count| count.checked_sub(current));
         let Some(more) = more.filter(|more| *more > 0) else {
             return Err(Refusal::new(
@@ -78,6 +82,7 @@ impl Controller {
                 format!("the request asks for more than {MAX_RECORDS} partitions"),
             ));
         }
+
         let assignments = match &request.assignments {
             Some(named) if named.len() != more => {
                 return Err(Refusal::new(
@@ -90,14 +95,15 @@ impl Controller {
             }
             None => {
                 let mut placer = self.placer();
-                self.place(&mut placer, more, size)?
+                self.place(&mut placer, more, replication_factor)?
             }
         };
+
         let first = i32::try_from(current).unwrap_or(i32::MAX);
         let mut records = Vec::with_capacity(more);
         for (index, replicas) in (first..).zip(assignments) {
             if request.assignments.is_some() {
-                self.check_assignment(&replicas, Some(size))?;
+                self.check_assignment(&replicas, Some(replication_factor))?;
             }
             let isr = self.active_of(&replicas);
             if isr.is_empty() {

@@ -51,11 +51,13 @@ impl Controller {
             collisions: None,
             plain_configs: None,
         };
+
         let mut times: BTreeMap<&str, usize> = BTreeMap::new();
         for topic in &request.topics {
             *times.entry(topic.name.as_str()).or_default() += 1;
         }
         let too_many = self.requested_partitions(request) > MAX_RECORDS as i64;
+
         let mut results = Vec::with_capacity(request.topics.len());
         let mut seen = BTreeSet::new();
         for topic in &request.topics {
@@ -74,6 +76,7 @@ impl Controller {
             };
             results.push(outcome.unwrap_or_else(|refusal| refused(topic, &refusal)));
         }
+
         if pending.records.len() > MAX_RECORDS {
             let refusal = Refusal::too_many_records();
             results = request.topics.iter().map(|topic| refused(topic, &refusal)).collect();
@@ -108,12 +111,13 @@ impl Controller {
         } else {
             named_assignments(topic)?
         };
+
         let id = TopicId(chance::uuid(&mut self.rng));
         let mut partitions = Vec::with_capacity(assignments.len());
-        let size = assignments.first().map_or(0, Vec::len);
+        let replication_factor = assignments.first().map_or(0, Vec::len);
         for (index, replicas) in (0..).zip(assignments) {
             if !topic.assignments.is_empty() {
-                self.check_assignment(&replicas, Some(size))?;
+                self.check_assignment(&replicas, Some(replication_factor))?;
             }
             let isr = self.active_of(&replicas);
             if isr.is_empty() {
@@ -129,6 +133,7 @@ impl Controller {
             }
             partitions.push(self.new_partition(id, index, replicas, isr));
         }
+
         pending.budget.spend(partitions.len())?;
         pending.records.push(TopicRecord { name: name.to_owned(), topic_id: id }.into());
         pending.records.extend(configs.iter().map(|(key, value)| {
@@ -142,12 +147,13 @@ impl Controller {
         }));
         let count = i32::try_from(partitions.len()).unwrap_or(i32::MAX);
         pending.records.extend(partitions.into_iter().map(MetadataRecord::from));
+
         Ok(CreatableTopicResult::default()
             .with_error_message(None)
             .with_name(topic.name.clone())
             .with_topic_id(id.0)
             .with_num_partitions(count)
-            .with_replication_factor(i16::try_from(size).unwrap_or(i16::MAX))
+            .with_replication_factor(i16::try_from(replication_factor).unwrap_or(i16::MAX))
             .with_configs(Some(self.creatable_configs(&configs, pending))))
     }
 

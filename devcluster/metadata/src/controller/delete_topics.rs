@@ -31,12 +31,14 @@ impl Controller {
         let states =
             request.topics.iter().map(|t| (t.name.as_ref().map(|n| n.to_string()), TopicId(t.topic_id)));
         let named: Vec<TopicReference> = names.chain(states).collect();
+
         let mut times: BTreeMap<Option<TopicId>, usize> = BTreeMap::new();
         for topic in &named {
             if let Some(id) = self.named_id(topic) {
                 *times.entry(Some(id)).or_default() += 1;
             }
         }
+
         let mut records: Vec<MetadataRecord> = Vec::new();
         let mut results = Vec::with_capacity(named.len());
         for topic in &named {
@@ -58,6 +60,7 @@ impl Controller {
                     .with_error_message(refusal.text()),
             });
         }
+
         if records.len() > MAX_RECORDS {
             let refusal = Refusal::too_many_records();
             for result in &mut results {

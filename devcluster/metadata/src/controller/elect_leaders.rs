@@ -34,6 +34,7 @@ impl Controller {
                 return Outcome::unchanged(ElectLeadersResponse::default().with_error_code(code));
             }
         };
+
         let mut records = Vec::new();
         let mut results = Vec::new();
         match &request.topic_partitions {
@@ -64,6 +65,7 @@ impl Controller {
                 }
             }
         }
+
         if records.len() > MAX_RECORDS {
             let code = ErrorCode::POLICY_VIOLATION.0;
             return Outcome::unchanged(ElectLeadersResponse::default().with_error_code(code));
@@ -81,6 +83,7 @@ impl Controller {
             .partitions
             .get(&index)
             .ok_or_else(|| Refusal::from(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION))?;
+
         let needless = match election {
             Election::Preferred => {
                 partition.leader.is_some() && partition.leader == partition.preferred_leader()
@@ -93,6 +96,7 @@ impl Controller {
                 "the partition has the leader that the election would give it",
             ));
         }
+
         let mut target = Target::of(partition);
         target.election = election;
         self.change_now(topic, index, target).map(MetadataRecord::from).ok_or_else(|| match election {

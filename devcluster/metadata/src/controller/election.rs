@@ -250,9 +250,9 @@ impl<'a> Target<'a> {
 
 /// Stores the last leader when the ISR becomes empty, and clears it when there is a leader again.
 fn write_last_known_leader(before: &Partition, record: &mut PartitionChangeRecord) {
-    let leaves = record.isr.as_ref().is_some_and(Vec::is_empty);
+    let empties_isr = record.isr.as_ref().is_some_and(Vec::is_empty);
     let stays_led = before.leader.is_some() && record.leader != LeaderChange::Clear;
-    if let (true, Some(leader)) = (leaves, before.leader) {
+    if empties_isr && let Some(leader) = before.leader {
         if *before.last_known_elr != [leader] {
             record.last_known_elr = Some(vec![leader]);
         }

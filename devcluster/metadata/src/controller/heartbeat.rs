@@ -32,7 +32,8 @@ impl Controller {
         request: &BrokerHeartbeatRequest,
         call: Call,
     ) -> Outcome<BrokerHeartbeatResponse> {
-        let (id, epoch) = (NodeId(request.broker_id.0), BrokerEpoch(request.broker_epoch));
+        let id = NodeId(request.broker_id.0);
+        let epoch = BrokerEpoch(request.broker_epoch);
         let Some(broker) = self.image.broker(id).filter(|b| b.epoch == epoch) else {
             let code = ErrorCode::STALE_BROKER_EPOCH.0;
             return Outcome::unchanged(BrokerHeartbeatResponse::default().with_error_code(code));
@@ -47,6 +48,7 @@ impl Controller {
                 request.offline_log_dirs.iter().copied().map(DirectoryId).collect();
             records = self.directories_offline(&broker, &offline);
         }
+
         let caught_up = request.current_metadata_offset >= self.liveness.registered_at(&broker).0;
         let current = state(&broker);
         // Both kinds of records could change the same partitions, so the state change waits for the next heartbeat.
@@ -60,11 +62,13 @@ impl Controller {
                 State::Fenced | State::ShutdownNow => self.fence(id, epoch),
             };
         }
+
         records.extend(self.cordon(&broker, request));
         if next == State::ControlledShutdown {
             let last = Offset(call.next_offset.0 + records.len() as i64 - 1);
             self.liveness.set_shutdown_offset(id, last);
         }
+
         let response = BrokerHeartbeatResponse::default()
             .with_is_caught_up(caught_up)
             .with_is_fenced(matches!(next, State::Fenced | State::ShutdownNow))

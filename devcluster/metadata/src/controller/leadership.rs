@@ -196,10 +196,9 @@ impl Controller {
 }
 
 fn registration_change(id: NodeId, epoch: BrokerEpoch, fenced: FencedChange) -> MetadataRecord {
-    let (broker_id, broker_epoch) = (id, epoch);
     BrokerRegistrationChangeRecord {
-        broker_id,
-        broker_epoch,
+        broker_id: id,
+        broker_epoch: epoch,
         fenced,
         ..BrokerRegistrationChangeRecord::default()
     }

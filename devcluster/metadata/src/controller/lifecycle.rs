@@ -41,6 +41,7 @@ impl Controller {
             unclean: now + self.unclean_interval(),
             tokens: self.token_check_interval().map(|interval| now + interval),
         });
+
         let mut records: Vec<MetadataRecord> = Vec::new();
         if self.image.in_transaction() {
             records.push(AbortTransactionRecord { reason: Some("Controller failover".to_owned()) }.into());
@@ -48,6 +49,7 @@ impl Controller {
         if self.image.committed().metadata_version().is_some() {
             return Outcome::atomic(records, ());
         }
+
         let level = |name: &str| {
             bootstrap.iter().find_map(|record| match record {
                 MetadataRecord::FeatureLevel(FeatureLevelRecord { name: n, feature_level }) if n == name => {
@@ -56,18 +58,19 @@ impl Controller {
                 _ => None,
             })
         };
-        let transaction = level(METADATA_VERSION).is_some_and(|version| version >= gate::TRANSACTIONS);
-        if transaction {
+
+        let uses_transaction = level(METADATA_VERSION).is_some_and(|version| version >= gate::TRANSACTIONS);
+        if uses_transaction {
             records.push(BeginTransactionRecord { name: Some("Bootstrap records".to_owned()) }.into());
         }
         records.extend(bootstrap.iter().cloned());
         if level(ELR_VERSION).is_some_and(|elr| elr > 0) {
             records.extend(self.store_min_isr());
         }
-        if transaction {
+        if uses_transaction {
             records.push(EndTransactionRecord {}.into());
         }
-        Outcome { records, response: (), atomic: !transaction }
+        Outcome { records, response: (), atomic: !uses_transaction }
     }
 
     /// Deactivates the controller. The caller must install the last committed image.
@@ -85,7 +88,7 @@ impl Controller {
     pub fn broker_lost(&mut self, broker: NodeId, now: Now) {
         // Apache Kafka connects again only for its next regular heartbeat.
         let reconnects_at_once = !self.image.broker(broker).is_some_and(Broker::is_apache_kafka);
-        if let Some(grace) = self.config.lost_grace.filter(|_| reconnects_at_once) {
+        if reconnects_at_once && let Some(grace) = self.config.lost_grace {
             self.liveness.shorten(broker, now.mono + grace);
         }
     }
@@ -103,13 +106,8 @@ impl Controller {
     /// Returns the time at which [`tick`](Self::tick) must be called next, or `None` if the controller is inactive.
     pub fn next_deadline(&self) -> Option<Mono> {
         let schedule = self.schedule?;
-        let periodic = [
-            schedule.no_op,
-            schedule.balance,
-            schedule.tokens,
-            Some(schedule.unclean),
-            self.recoveries.next_deadline().filter(|_| self.config.compares_logs),
-        ];
+        let recovery = if self.config.compares_logs { self.recoveries.next_deadline() } else { None };
+        let periodic = [schedule.no_op, schedule.balance, schedule.tokens, Some(schedule.unclean), recovery];
         let session = self.liveness.next_end(&self.image, &self.config.patience);
         periodic.into_iter().flatten().chain(session.map(|(ends, _)| ends)).min()
     }
@@ -121,14 +119,15 @@ impl Controller {
         let Some(mut schedule) = self.schedule else {
             return Outcome::default();
         };
+
         let expired =
             self.liveness.next_end(&self.image, &self.config.patience).filter(|(ends, _)| *ends <= now);
         if let Some(broker) = expired.and_then(|(_, id)| self.image.broker(id)) {
             return Outcome::split(self.fence(broker.id, broker.epoch), ());
         }
+
         let mut records = Vec::new();
-        if self.recoveries.next_deadline().filter(|_| self.config.compares_logs).is_some_and(|due| due <= now)
-        {
+        if self.config.compares_logs && self.recoveries.next_deadline().is_some_and(|due| due <= now) {
             records = self.recover_partitions(now);
         } else if schedule.balance.is_some_and(|due| due <= now) {
             let more;
@@ -147,6 +146,7 @@ impl Controller {
             }
             schedule.no_op = self.config.max_idle.map(|idle| now + idle);
         }
+
         self.schedule = Some(schedule);
         Outcome::split(records, ())
     }

@@ -17,13 +17,15 @@ impl Controller {
         request: &AllocateProducerIdsRequest,
         _call: Call,
     ) -> Outcome<AllocateProducerIdsResponse> {
-        let (broker_id, broker_epoch) = (NodeId(request.broker_id.0), BrokerEpoch(request.broker_epoch));
+        let broker_id = NodeId(request.broker_id.0);
+        let broker_epoch = BrokerEpoch(request.broker_epoch);
         let refuse = |code: ErrorCode| {
             Outcome::unchanged(AllocateProducerIdsResponse::default().with_error_code(code.0))
         };
         if self.image.broker(broker_id).map(|b| b.epoch) != Some(broker_epoch) {
             return refuse(ErrorCode::STALE_BROKER_EPOCH);
         }
+
         let first = self.image.next_producer_id();
         let Some(next) = first.0.checked_add(i64::from(BLOCK)) else {
             return refuse(ErrorCode::UNKNOWN_SERVER_ERROR);

@@ -62,6 +62,7 @@ impl Controller {
                     .with_partitions(partitions),
             );
         }
+
         let response = AlterPartitionReassignmentsResponse::default()
             .with_error_message(None)
             .with_allow_replication_factor_change(request.allow_replication_factor_change)

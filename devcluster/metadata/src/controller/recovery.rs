@@ -52,9 +52,11 @@ impl ReplicaLog {
     /// Returns true if this log contains all records up to `base` and more. Fails with the epoch whose end is needed to
     /// decide that.
     fn continues(&self, base: EpochEnd) -> Result<bool, LeaderEpoch> {
-        let Some(epoch) = base.epoch.filter(|_| self.last.end > base.end) else {
-            return Ok(self.last.end > base.end);
-        };
+        if self.last.end <= base.end {
+            return Ok(false);
+        }
+        let Some(epoch) = base.epoch else { return Ok(true) };
+
         let shared = match self.earlier {
             _ if self.last.epoch <= base.epoch => self.last,
             Some((asked, answer)) if asked == epoch => answer,
@@ -78,8 +80,10 @@ impl Recovery {
     fn base(&self, partition: &Partition) -> Option<NodeId> {
         partition.last_known_leader().or_else(|| {
             let is_complete = partition.replicas.iter().all(|id| self.logs.contains_key(id));
-            let latest = self.logs.iter().max_by_key(|(_, log)| log.last);
-            latest.map(|(id, _)| *id).filter(|_| is_complete)
+            if !is_complete {
+                return None;
+            }
+            self.logs.iter().max_by_key(|(_, log)| log.last).map(|(id, _)| *id)
         })
     }
 
@@ -188,6 +192,7 @@ impl Controller {
         if image.broker(broker).is_none_or(|registered| registered.epoch != query.broker_epoch) {
             return;
         }
+
         for result in response.iter().flat_map(|response| &response.topics) {
             let Some(topic) = image.topic_by_name(&result.topic) else { continue };
             for answer in result.partitions.iter().filter(|answer| answer.error_code == 0) {
@@ -197,6 +202,7 @@ impl Controller {
                 let (Some(question), Some(recovery)) = (question, recoveries.partitions.get_mut(&key)) else {
                     continue;
                 };
+
                 let end = EpochEnd {
                     epoch: LeaderEpoch::from_wire(answer.leader_epoch),
                     end: Offset(answer.end_offset),
@@ -219,6 +225,7 @@ impl Controller {
             recovery.began.get_or_insert(now);
             image.partition(*topic, *index).is_some()
         });
+
         let mut records = Vec::new();
         let mut questions: BTreeMap<NodeId, BTreeMap<PartitionKey, OffsetForLeaderPartition>> =
             BTreeMap::new();
@@ -231,14 +238,16 @@ impl Controller {
                 .iter()
                 .filter_map(|id| Some((*id, recovery.open_question(partition, *id)?)));
             let open: Vec<(NodeId, LeaderEpoch)> = open.collect();
+
             let waited = now - recovery.began.unwrap_or(now);
             let is_waiting = open.iter().any(|(id, _)| self.waits_for(partition, *id, waited, now));
-            if let Some(leader) = recovery.most_complete(partition, can_lead).filter(|_| !is_waiting) {
+            if !is_waiting && let Some(leader) = recovery.most_complete(partition, can_lead) {
                 let mut target = Target::of(partition);
                 target.election = Election::Recovered(leader);
                 records.extend(self.change_now(topic, key.1, target).map(MetadataRecord::from));
                 continue;
             }
+
             let is_idle = |id: &NodeId| !self.recoveries.queries.contains_key(id);
             for (id, epoch) in open.into_iter().filter(|(id, _)| is_idle(id) && can_lead(*id)) {
                 let question = OffsetForLeaderPartition::default()
@@ -248,6 +257,7 @@ impl Controller {
                 questions.entry(id).or_default().insert(*key, question);
             }
         }
+
         questions.into_iter().for_each(|(broker, questions)| self.query(broker, questions));
         records
     }

@@ -50,6 +50,7 @@ impl Controller {
         if *request.cluster_id != *self.config.cluster_id {
             return Err(ErrorCode::INCONSISTENT_CLUSTER_ID.into());
         }
+
         let existing = self.image.broker(id);
         let same = existing.filter(|b| b.incarnation == request.incarnation_id);
         // With hints enabled, a new process means that an old one without heartbeats has ended. After a restart of the
@@ -76,6 +77,7 @@ impl Controller {
             let clean = request.previous_broker_epoch == other.epoch.0;
             records = self.broker_restarted(id, clean);
         }
+
         let version = self.metadata_version();
         let mut log_dirs: Vec<DirectoryId> = request.log_dirs.iter().copied().map(DirectoryId).collect();
         log_dirs.sort_unstable();
@@ -95,6 +97,7 @@ impl Controller {
             log_dirs,
             cordoned_log_dirs: same.and_then(|b| b.cordoned.clone()),
         };
+
         if same.is_none() {
             self.liveness.remove(id);
         }
@@ -221,6 +224,7 @@ impl Controller {
                     .with_error_message(refusal.text()),
             );
         }
+
         let endpoint = |l: &kr_wire::messages::controller_registration_request::Listener| Endpoint {
             name: l.name.to_string(),
             host: l.host.to_string(),
@@ -232,6 +236,7 @@ impl Controller {
             min_supported_version: f.min_supported_version,
             max_supported_version: f.max_supported_version,
         };
+
         let record = RegisterControllerRecord {
             controller_id: NodeId(request.controller_id),
             incarnation_id: request.incarnation_id,

@@ -91,15 +91,22 @@ impl Controller {
                 return Outcome::unchanged(refused.with_error_message(Some(StrBytes::from(message))));
             }
         };
+
         let result = |update: &FeatureUpdateKey| {
             UpdatableFeatureResult::default().with_feature(update.feature.clone()).with_error_message(None)
         };
-        let each = request.feature_updates.iter().filter(|_| call.version < FIRST_WITHOUT_RESULTS);
-        let response = response.with_results(each.map(result).collect());
-        let keep = !(request.validate_only && call.version >= 1);
+        let results = if call.version < FIRST_WITHOUT_RESULTS {
+            request.feature_updates.iter().map(result).collect()
+        } else {
+            Vec::new()
+        };
+        let response = response.with_results(results);
+
+        let is_dry_run = request.validate_only && call.version >= 1;
         let is_for_quorum = |record: &mut MetadataRecord| matches!(record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION);
-        self.upgrades_quorum = records.extract_if(.., is_for_quorum).count() > 0 && keep;
-        Outcome::atomic(if keep { records } else { Vec::new() }, response)
+        let quorum_records = records.extract_if(.., is_for_quorum).count();
+        self.upgrades_quorum = quorum_records > 0 && !is_dry_run;
+        Outcome::atomic(if is_dry_run { Vec::new() } else { records }, response)
     }
 
     fn current_level(&self, name: &str) -> i16 {
@@ -146,6 +153,7 @@ impl Controller {
         if let Some(reason) = self.missing_support(name, level) {
             return refused(&reason);
         }
+
         let current = self.current_level(name);
         if name == KRAFT_VERSION && level != current {
             match &self.quorum_kind {
@@ -156,6 +164,7 @@ impl Controller {
                 QuorumKind::Static { obstacle: None } => {}
             }
         }
+
         if level < current && direction == Direction::Upgrade {
             return refused(
                 "Can't downgrade the version of this feature without setting the upgrade type to either safe or \
