@@ -118,8 +118,14 @@ pub(super) fn authorize(
     ctx: &Context,
     request: &mut RequestKind,
 ) -> Result<Option<ResponseChanges>, Answer> {
-    let (access, image, version, listener) = (view.access(ctx), view.image, ctx.version, ctx.listener);
-    let mut review = Review { access, image, version, listener, rejected: Vec::new(), filters: Vec::new() };
+    let mut review = Review {
+        access: view.access(ctx),
+        image: view.image,
+        version: ctx.version,
+        listener: ctx.listener,
+        rejected: Vec::new(),
+        filters: Vec::new(),
+    };
     match review.apply_all(rules, request) {
         Ok(()) if review.rejected.is_empty() && review.filters.is_empty() => Ok(None),
         Ok(()) => {
@@ -127,7 +133,7 @@ pub(super) fn authorize(
             Ok(Some(ResponseChanges { rejected, filters, client: (ctx.principal.clone(), ctx.client) }))
         }
         Err(Denial::Response(response)) => Err(Answer::Now(response)),
-        Err(Denial::Code(code)) => Err(form.answer(request, code, version, code.message())),
+        Err(Denial::Code(code)) => Err(form.answer(request, code, ctx.version, code.message())),
     }
 }
 
@@ -198,10 +204,13 @@ impl Review<'_> {
         kind: ResourceType,
         request: &RequestKind,
     ) -> Result<(), ErrorCode> {
-        let (named, own) = (ResourceKinds::of(request.key()), request.own_resources(self.version));
-        if !(if kind == ResourceType::Group { named.groups } else { named.transactional_ids }) {
+        let named = ResourceKinds::of(request.key());
+        let own = request.own_resources(self.version);
+        let names_kind = if kind == ResourceType::Group { named.groups } else { named.transactional_ids };
+        if !names_kind {
             return Err(UNCHECKABLE);
         }
+
         let id = own.iter().find_map(|resource| match (resource, kind) {
             (Resource::Group(id), ResourceType::Group)
             | (Resource::TransactionalId(id), ResourceType::TransactionalId) => Some(id.as_str()),

@@ -48,14 +48,17 @@ impl Node {
     /// Handles a frame that does not have to wait for a throttle time.
     pub(crate) fn unmuted_frame(&mut self, conn: ConnId, frame: Bytes) {
         let Some(state) = self.env.conns.get(conn) else { return };
-        let (listener, client) = (state.listener, state.remote.ip());
+        let listener = state.listener;
+        let client = state.remote.ip();
         let needs_gate = !matches!(state.stage, Stage::LoggedIn)
-            || self.env.settings.listeners.accepts_node_logins() && offered_secret(&frame).is_some();
-        if let Some(broker) =
-            self.broker.as_mut().filter(|b| listener == Listener::Broker && !b.answers_clients())
+            || (self.env.settings.listeners.accepts_node_logins() && offered_secret(&frame).is_some());
+        if listener == Listener::Broker
+            && let Some(broker) = self.broker.as_mut()
+            && !broker.answers_clients()
         {
             return broker.keep_early(conn, frame);
         }
+
         // The hit of a fault rule is reported with its request.
         let is_counted = !self.env.config.fault_rules.may_fire() && self.env.conns.count_frame(conn, &frame);
         if !is_counted {
@@ -65,6 +68,7 @@ impl Node {
         if needs_gate && !self.gate(conn).admit(&frame) {
             return self.env.conns.observe_refusal(conn);
         }
+
         let (header, length) = match RequestHeader::decode(&frame) {
             Ok(read) => read,
             Err(DecodeError::Api { key }) => return self.refuse_unknown_api(conn, key),
@@ -79,6 +83,7 @@ impl Node {
         if !api.has_version(header.api_version) {
             return self.refuse_version(conn, header, api);
         }
+
         if self.env.conns.get(conn).is_some_and(|state| state.is_waiting_node()) {
             self.with_broker(|broker| broker.replica_driver().interrupt_fetch(conn));
         }
@@ -245,10 +250,13 @@ impl Node {
     /// Rejects a request whose API the listener does not support. Sends an error if the response has a field for it,
     /// otherwise closes the connection, as Kafka does.
     fn refuse_unserved(&mut self, conn: ConnId, listener: Listener, header: &RequestHeader, body: Bytes) {
-        let (key, version) = (header.api_key, header.api_version);
+        let key = header.api_key;
+        let version = header.api_version;
         let client = self.env.conns.client(conn, header.client_id.as_deref().unwrap_or_default());
-        let part = unserved::part_of(key).filter(|_| listener == Listener::Broker);
-        if let Some(part) = part {
+
+        if listener == Listener::Broker
+            && let Some(part) = unserved::part_of(key)
+        {
             self.report_once(&client, part);
             self.env.conns.observer.explain(conn, &part.message());
             let request = message::decode_request(key, version, body).ok();
@@ -260,6 +268,7 @@ impl Node {
             }
             return self.env.close(conn);
         }
+
         let name = api::row(key).map_or("unknown", |row| row.name);
         self.close_refused(conn, &client, &format!("{name} requests, which this listener does not serve"));
     }
@@ -287,8 +296,10 @@ impl Node {
             }
             return;
         }
+
         let client = self.env.conns.client(conn, header.client_id.as_deref().unwrap_or_default());
-        let (ApiRow { name, min, max, .. }, version) = (row, header.api_version);
+        let ApiRow { name, min, max, .. } = row;
+        let version = header.api_version;
         let what = format!("{name} requests of version {version}; versions {min} to {max} are served");
         self.close_refused(conn, &client, &what);
     }

@@ -74,6 +74,7 @@ pub(super) fn apply(
     ctx.throttle_time = ctx.throttle_time.max(effects.throttle_time());
     env.conns.set_fault(ctx.token, fault, ctx.throttle_time);
     env.mute(conn, effects.throttle_time());
+
     if let Some(hit) = effects.ending() {
         env.held.drop_requests(conn, hit);
         env.conns.observe_silence(conn);
@@ -82,6 +83,7 @@ pub(super) fn apply(
         }
         return if hit.action == FaultAction::CloseAfter { Ok(Vec::new()) } else { Err(Answer::Nothing) };
     }
+
     if let Some(code) = effects.refusal {
         return Err(refuse(row, ctx, body, code));
     }
@@ -107,6 +109,7 @@ fn with_listed_partitions(
     let (Subjects::Listed(lists_all), Some(request)) = (row.options.subjects, body.message()) else {
         return named;
     };
+
     let partitions = |topic: &Topic| -> Vec<Subject> {
         let name = TopicRef::Name(StrBytes::from_string(topic.name.to_string()));
         let whole =
@@ -118,6 +121,7 @@ fn with_listed_partitions(
             Some(topic) => partitions(topic),
             None => vec![subject],
         };
+
     if lists_all(request, ctx.version) && image.topic_count() > 0 {
         image.topics().flat_map(partitions).collect()
     } else {

@@ -71,9 +71,9 @@ impl<'a> Gate<'a> {
     pub(crate) fn tls_established(mut self, subject: Option<String>) {
         let Some(listener) = self.listener() else { return };
         let stage = Stage::after_tls(listener.protocol);
-        let rules = listener.tls.as_ref().filter(|_| listener.sasl.is_none()).map(|tls| &tls.principal_rules);
-        let Some((rules, subject)) = rules.zip(subject) else { return self.set_stage(stage) };
-        match rules.apply(&subject) {
+        let tls = if listener.sasl.is_none() { listener.tls.as_ref() } else { None };
+        let (Some(tls), Some(subject)) = (tls, subject) else { return self.set_stage(stage) };
+        match tls.principal_rules.apply(&subject) {
             Some(user) => self.log_in(Principal::user(&user), stage),
             None => {
                 let subject = quoted(&subject);
@@ -101,9 +101,11 @@ impl<'a> Gate<'a> {
     }
 
     fn request(&mut self, stage: Stage, body: Bytes) -> bool {
-        let (key, now) = (self.header.api_key, self.env.now.mono);
+        let key = self.header.api_key;
+        let now = self.env.now.mono;
         let is_handshake = key == ApiKey::SaslHandshake as i16;
         let may_renew = |session: &Session| session.renewed.is_none_or(|at| at + MIN_RENEWAL_INTERVAL <= now);
+
         match stage {
             Stage::Handshake { version_requests_left: left @ 1.. } if key == ApiKey::ApiVersions as i16 => {
                 self.set_stage(Stage::Handshake { version_requests_left: left - 1 });
@@ -217,14 +219,22 @@ impl<'a> Gate<'a> {
         let random = u128::from(self.env.rng.next_u64()) << 64 | u128::from(self.env.rng.next_u64());
         let settings = self.listener().and_then(|listener| listener.sasl.as_ref());
         let settings = settings.expect("only connections of a SASL listener have an exchange");
-        let (image, disk, wall_ms) = (self.image, &*self.env.disk, self.env.now.wall_ms);
-        let step = advance(exchange, message, &LoginInputs { settings, image, disk, wall_ms, random })?;
+        let inputs = LoginInputs {
+            settings,
+            image: self.image,
+            disk: &*self.env.disk,
+            wall_ms: self.env.now.wall_ms,
+            random,
+        };
+        let step = advance(exchange, message, &inputs)?;
+
         if let Step::Done(_, Identity { principal: new, .. }) = &step
             && let Some(old) = self.env.conns.get(self.conn).map(|state| &state.principal)
             && is_renewal
             && old.as_str() != new.as_str()
         {
-            let (old, new) = (old.name(), new.name());
+            let old = old.name();
+            let new = new.name();
             let cause = format!("re-authentication changes the user from {} to {}", quoted(old), quoted(new));
             let message =
                 format!("Cannot change principals during re-authentication from User.{old}: User.{new}");

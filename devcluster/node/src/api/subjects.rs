@@ -40,7 +40,7 @@ pub(super) fn subjects(
     ctx: &Context,
     body: &Body,
 ) -> Vec<Subject> {
-    let broker = broker.filter(|_| ctx.listener == Listener::Broker);
+    let broker = if ctx.listener == Listener::Broker { broker } else { None };
     let mut reader = SubjectReader { image, owner: Subject::default(), subjects: Vec::new() };
     match (body, row.options.subjects) {
         (_, Subjects::Ignored | Subjects::Login) => {}
@@ -68,6 +68,7 @@ pub(super) fn subjects(
             }
         }
     }
+
     if reader.subjects.is_empty() { vec![reader.owner] } else { reader.subjects }
 }
 

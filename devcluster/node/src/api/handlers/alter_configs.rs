@@ -59,7 +59,7 @@ fn check_increments(
         let is_static =
             |c: &AlterableConfig| broker_key(&c.name).is_some_and(|key| key.update == Update::ReadOnly);
         let checked = r.configs.iter().filter(|c| c.config_operation != DELETE || !is_static(c));
-        let changes = checked.map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| is_set(c))));
+        let changes = checked.map(|c| (c.name.as_str(), if is_set(c) { c.value.as_deref() } else { None }));
         check(scope, listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
     });
     decisions.collect()

@@ -27,8 +27,12 @@ pub(crate) fn handle(
     _: &Context,
     request: AlterReplicaLogDirsRequest,
 ) -> Answer {
-    let (image, replicas, dirs) = (driver.quorum.image(), &driver.broker.replicas, &mut driver.env.log_dirs);
-    let (mut results, mut moves) = (Vec::new(), Vec::new());
+    let image = driver.quorum.image();
+    let replicas = &driver.broker.replicas;
+    let dirs = &mut driver.env.log_dirs;
+
+    let mut results = Vec::new();
+    let mut moves = Vec::new();
     for dir in &request.dirs {
         let to = Path::new(dir.path.as_str());
         for topic in &dir.topics {
@@ -61,6 +65,7 @@ pub(crate) fn handle(
             );
         }
     }
+
     let response = AlterReplicaLogDirsResponse::default().with_results(results);
     for (key, to) in moves {
         driver.replica_driver().move_log(key, &to);

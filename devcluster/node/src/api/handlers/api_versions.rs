@@ -35,6 +35,7 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
         let refused = ApiVersionsResponse::default().with_error_code(code.0);
         return Answer::now(ResponseKind::ApiVersions(refused));
     }
+
     if ctx.version >= FIRST_WITH_FEATURES {
         let software = format!("{} {}", request.client_software_name, request.client_software_version);
         env.conns.introduced(ctx.token, software);
@@ -42,6 +43,7 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
     if let Some(state) = env.conns.conn_of(ctx.token).and_then(|conn| env.conns.get_mut(conn)) {
         state.stage.versions_sent();
     }
+
     let image = quorum.image();
     let supported = kr_kafka::features::supported()
         .into_iter()
@@ -51,6 +53,7 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
             SupportedFeatureKey::default().with_name(name).with_min_version(min).with_max_version(max)
         })
         .collect();
+
     let of_quorum = Some((KRAFT_VERSION, quorum.raft.kraft_version())).filter(|(_, level)| *level > 0);
     let finalized = image
         .features()
@@ -66,6 +69,7 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
                 .with_min_version_level(level)
         })
         .collect();
+
     let epoch = if image.features().is_empty() { -1 } else { quorum.applied().0 - 1 };
     let response = ApiVersionsResponse::default()
         .with_api_keys(api_keys(ctx.listener))

@@ -48,12 +48,14 @@ pub(crate) fn create(
         None | Some("") => requester.clone(),
         Some(name) => format!("{}:{name}", request.owner_principal_type.as_deref().unwrap_or_default()),
     };
+
     let mut response = CreateDelegationTokenResponse::default();
     (response.principal_type, response.principal_name) = type_and_name(&owner);
     if ctx.version >= FIRST_WITH_REQUESTER {
         (response.token_requester_principal_type, response.token_requester_principal_name) =
             type_and_name(&requester);
     }
+
     let secret = match check_creation(controller, view, ctx, request, &owner) {
         Ok(secret) => secret,
         Err(code) => {
@@ -61,6 +63,7 @@ pub(crate) fn create(
             return outcome(None, response.with_max_timestamp_ms(NO_TIME).with_error_code(code.0));
         }
     };
+
     let max_timestamp = end_of_period(view, request.max_lifetime_ms, "delegation.token.max.lifetime.ms");
     let token = DelegationTokenRecord {
         owner,
@@ -75,6 +78,7 @@ pub(crate) fn create(
         expiration_timestamp: end_of_period(view, 0, RENEW_PERIOD).min(max_timestamp),
         token_id: controller.new_token_id(),
     };
+
     let response = response
         .with_issue_timestamp_ms(token.issue_timestamp)
         .with_expiry_timestamp_ms(token.expiration_timestamp)

@@ -52,6 +52,7 @@ pub(crate) fn handle(
             DeleteRecordsTopicResult::default().with_name(topic.name.clone()).with_partitions(partitions),
         );
     }
+
     let timeout = Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
     let response = DeleteRecordsResponse::default().with_topics(topics);
     let wait = DeleteRecordsWait { deadline: view.now.mono + timeout, response, pending };

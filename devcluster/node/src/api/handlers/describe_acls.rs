@@ -26,6 +26,7 @@ pub(crate) fn handle(view: &ClusterView<'_>, _: &Context, request: &DescribeAcls
         operation: request.operation,
         permission_type: request.permission_type,
     };
+
     let text = |value: &str| StrBytes::from_string(value.to_owned());
     let mut resources: BTreeMap<(i8, &str, i8), Vec<AclDescription>> = BTreeMap::new();
     for acl in view.image.acls().values().filter(|acl| filter.matches(acl)) {
@@ -36,6 +37,7 @@ pub(crate) fn handle(view: &ClusterView<'_>, _: &Context, request: &DescribeAcls
             .with_permission_type(acl.permission_type);
         resources.entry((acl.resource_type, &acl.resource_name, acl.pattern_type)).or_default().push(entry);
     }
+
     let resource = |((resource_type, name, pattern_type), acls): ((i8, &str, i8), Vec<AclDescription>)| {
         DescribeAclsResource::default()
             .with_resource_type(resource_type)

@@ -41,6 +41,7 @@ pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeCl
             .with_error_message(Some(StrBytes::from_string(message)));
         return Answer::now(ResponseKind::DescribeCluster(response));
     }
+
     let brokers = nodes.into_iter().map(|n| {
         DescribeClusterBroker::default()
             .with_broker_id(BrokerId(n.id.0))
@@ -82,10 +83,13 @@ fn described_brokers(view: &ClusterView<'_>, ctx: &Context, fenced_too: bool) ->
 /// Returns the voters, and with a dynamic quorum also the registered controllers that are observers. Their addresses
 /// come from their registrations, or from the quorum if they are not registered yet.
 fn described_controllers(view: &ClusterView<'_>, ctx: &Context) -> Vec<Advertised> {
-    let (image, voters) = (view.image, view.raft.voters());
-    let registered =
-        image.controllers().map(|controller| controller.id).filter(|_| voters.kraft_version() > 0);
-    let ids: BTreeSet<NodeId> = voters.ids().chain(registered).collect();
+    let image = view.image;
+    let voters = view.raft.voters();
+    let mut ids: BTreeSet<NodeId> = voters.ids().collect();
+    if voters.kraft_version() > 0 {
+        ids.extend(image.controllers().map(|controller| controller.id));
+    }
+
     let listener = &view.settings.listeners.controller.name;
     let controllers = ids.into_iter().filter_map(|id| {
         let endpoint = image.controller(id).and_then(|c| c.endpoints.iter().find(|e| e.name == *listener));

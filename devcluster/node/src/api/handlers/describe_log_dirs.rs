@@ -31,7 +31,9 @@ pub(crate) fn handle(
     ctx: &Context,
     request: DescribeLogDirsRequest,
 ) -> Answer {
-    let (dirs, replicas, disk) = (&driver.env.log_dirs, &driver.broker.replicas, &*driver.env.disk);
+    let dirs = &driver.env.log_dirs;
+    let replicas = &driver.broker.replicas;
+    let disk = &*driver.env.disk;
     let filter = Filter::new(request.topics.as_deref());
     let results = dirs.iter().map(|dir| describe(replicas, disk, ctx, dir, &filter)).collect();
     let response = DescribeLogDirsResponse::default().with_results(results);
@@ -50,6 +52,7 @@ fn describe(
     if !dir.is_online {
         return result.with_error_code(ErrorCode::KAFKA_STORAGE_ERROR.0);
     }
+
     let mut topics: BTreeMap<&str, Vec<DescribeLogDirsPartition>> = BTreeMap::new();
     for partition in replicas.iter() {
         let index = partition.key.partition.0;
@@ -68,11 +71,13 @@ fn describe(
             topics.entry(&partition.topic).or_default().push(described);
         }
     }
+
     let topics = topics.into_iter().map(|(name, partitions)| {
         let name = TopicName(StrBytes::from_string(name.to_owned()));
         DescribeLogDirsTopic::default().with_name(name).with_partitions(partitions)
     });
     result.topics = topics.collect();
+
     // If the size is unknown, both fields stay at -1, which is Kafka's value for "unknown".
     if ctx.version >= FIRST_WITH_SPACE
         && let Ok(space) = disk.free_space(&dir.path)

@@ -49,6 +49,7 @@ pub(crate) fn handle(
         });
         TopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
     });
+
     let response = DescribeProducersResponse::default().with_topics(topics.collect());
     Answer::now(ResponseKind::DescribeProducers(response))
 }

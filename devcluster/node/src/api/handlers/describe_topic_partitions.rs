@@ -66,12 +66,14 @@ fn describe(
     };
     let response = DescribeTopicPartitionsResponse::default();
     let is_listed = request.topics.is_empty() || request.topics.iter().any(|t| t.name.as_str() == from);
-    if first < 0 || request.cursor.is_some() && !is_listed {
+    if first < 0 || (request.cursor.is_some() && !is_listed) {
         let refused = request.topics.iter().map(|t| failed(t.name.clone(), ErrorCode::INVALID_REQUEST));
         return response.with_topics(refused.collect());
     }
+
     let mut names = names(image, request, from);
     names.retain(|name| is_visible(name));
+
     let mut topics = Vec::new();
     let mut left = limit;
     for name in names {
@@ -87,6 +89,7 @@ fn describe(
             topics.push(failed(TopicName(StrBytes::from_string(name)), code));
             continue;
         };
+
         let mut rest = topic.partitions.range(PartitionId(start)..);
         let partitions: Vec<PartitionAnswer> =
             rest.by_ref().take(left).map(|(index, p)| partition(image, *index, p)).collect();

@@ -33,6 +33,7 @@ pub(crate) fn open(
     if !is_active_controller {
         return Err(ErrorCode::NOT_CONTROLLER);
     }
+
     let Some(client) = address(&request.client_host_address) else {
         return Err(ErrorCode::INVALID_REQUEST);
     };
@@ -41,6 +42,7 @@ pub(crate) fn open(
     };
     // Only a node can vouch for the identity of a client.
     let principal = if ctx.is_node() { Arc::new(principal) } else { ctx.principal.clone() };
+
     let data = &request.request_data;
     let Ok((header, length)) = RequestHeader::decode(data) else {
         return Err(ErrorCode::INVALID_REQUEST);
@@ -55,6 +57,7 @@ pub(crate) fn open(
     let Ok(inner) = message::decode_request(header.api_key, header.api_version, data.slice(length..)) else {
         return Err(ErrorCode::INVALID_REQUEST);
     };
+
     let sender = Sender { listener: Listener::Controller, client, local: ctx.local.clone(), principal };
     let origin =
         Origin::Envelope { outer: ctx.token, is_retried: row.options.forwarding == Forwarding::Retried };

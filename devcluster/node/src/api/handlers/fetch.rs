@@ -31,7 +31,8 @@ pub(crate) fn handle(
     ctx: &Context,
     request: &FetchRequest,
 ) -> Answer {
-    let (now, throttle_time_ms) = (view.now, throttle_millis(ctx.throttle_time));
+    let now = view.now;
+    let throttle_time_ms = throttle_millis(ctx.throttle_time);
     let plan = match replicas.fetch_sessions.plan(request, ctx.version >= FIRST_BY_ID, now.mono) {
         Ok(plan) => plan,
         Err(error) => {
@@ -40,10 +41,12 @@ pub(crate) fn handle(
             return Answer::encoded(response.encode(ctx.correlation_id, ctx.version)).with_errors([error]);
         }
     };
+
     let max_wait = std::time::Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let quota = view.quotas.of(ctx, QuotaKind::Fetch);
     let allowed_bytes = view.quotas.max_fetch_bytes(quota.as_ref(), now.mono);
     let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes).min(allowed_bytes);
+
     let access = view.access(ctx);
     let as_follower = request.replica.filter(|replica| replica.id.0 >= 0).map(|_| access.require_broker());
     let target = |(topic, asked): (TopicRef, FetchPartition)| {
@@ -56,6 +59,7 @@ pub(crate) fn handle(
         Target { found: allowed.and(target.found), ..target }
     };
     let targets = plan.partitions.into_iter().map(target).collect();
+
     let wait = FetchWait {
         deadline: now.mono + max_wait,
         version: ctx.version,
@@ -72,6 +76,7 @@ pub(crate) fn handle(
         quota,
         throttle_time_ms,
     };
+
     if let Some(replica) = wait.replica {
         follower_progress(view, replicas, replica, &wait.targets);
     }

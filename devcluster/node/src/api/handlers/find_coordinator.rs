@@ -49,6 +49,7 @@ pub(crate) fn handle(
             FindCoordinatorResponse::default().with_error_message(None).with_coordinators(coordinators);
         return Answer::now(ResponseKind::FindCoordinator(response));
     }
+
     let response = match coordinator(view, auto_create, request.key_type, &request.key, ctx) {
         Ok(found) => FindCoordinatorResponse::default()
             .with_error_message(None)
@@ -57,7 +58,7 @@ pub(crate) fn handle(
             .with_port(found.port),
         Err(failure) => FindCoordinatorResponse::default()
             .with_error_code(failure.code.0)
-            .with_error_message(failure.message().filter(|_| ctx.version >= FIRST_WITH_MESSAGE))
+            .with_error_message(if ctx.version >= FIRST_WITH_MESSAGE { failure.message() } else { None })
             .with_node_id(BrokerId(-1))
             .with_port(-1),
     };

@@ -134,7 +134,8 @@ pub(crate) fn fetch_offsets(
     ctx: &Context,
     request: OffsetFetchRequest,
 ) -> Answer {
-    let (image, require_stable) = (driver.quorum.image(), request.require_stable);
+    let image = driver.quorum.image();
+    let require_stable = request.require_stable;
     let mut groups = split_offset_fetch(request, ctx.version);
     let refused = groups.iter_mut().map(|group| known_fetches(image, group, ctx.version)).collect();
     let requests = groups.into_iter().map(|group| GroupRequest::OffsetFetch { group, require_stable });

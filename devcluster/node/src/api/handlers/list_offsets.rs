@@ -69,28 +69,30 @@ pub(crate) fn handle(
     ctx: &Context,
     request: &ListOffsetsRequest,
 ) -> Answer {
-    let twice = named_twice(request);
+    let duplicates = named_twice(request);
     let requester = Requester {
         version: ctx.version,
         replica_id: request.replica_id.0,
         read_committed: request.isolation_level == READ_COMMITTED,
     };
+
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|partition| {
             let answer =
                 ListOffsetsPartitionResponse::default().with_partition_index(partition.partition_index);
-            let found = if twice.contains(&(topic.name.as_str(), partition.partition_index)) {
+            let found = if duplicates.contains(&(topic.name.as_str(), partition.partition_index)) {
                 Err(ErrorCode::INVALID_REQUEST)
             } else {
                 list_offset(view.image, replicas, &topic.name, partition, &requester)
             };
             match found {
-                Ok(found) => answer
-                    .with_timestamp(found.timestamp_ms)
-                    .with_offset(Offset::to_wire(found.offset))
-                    .with_leader_epoch(LeaderEpoch::to_wire(
-                        found.epoch.filter(|_| ctx.version >= FIRST_WITH_EPOCH),
-                    )),
+                Ok(found) => {
+                    let epoch = if ctx.version >= FIRST_WITH_EPOCH { found.epoch } else { None };
+                    answer
+                        .with_timestamp(found.timestamp_ms)
+                        .with_offset(Offset::to_wire(found.offset))
+                        .with_leader_epoch(LeaderEpoch::to_wire(epoch))
+                }
                 Err(code) => answer.with_error_code(code.0),
             }
         });
@@ -98,6 +100,7 @@ pub(crate) fn handle(
             .with_name(topic.name.clone())
             .with_partitions(partitions.collect())
     });
+
     let response = ListOffsetsResponse::default().with_topics(topics.collect());
     Answer::now(ResponseKind::ListOffsets(response))
 }
@@ -172,6 +175,7 @@ fn list_offset(
     };
     let (_, partition) =
         replicas.answering_partition(image, topic, asked.partition_index, asked.current_leader_epoch, who)?;
+
     let bound = requester.bound(partition);
     match wanted {
         Wanted::Latest => {

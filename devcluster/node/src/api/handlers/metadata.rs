@@ -47,6 +47,7 @@ pub(crate) fn handle(
         Ok(asked) => asked,
         Err(code) => return Answer::now(refused(request, ctx.version, code)),
     };
+
     let access = view.access(ctx);
     let mut topics: Vec<_> = match asked {
         Asked::All => {
@@ -56,7 +57,7 @@ pub(crate) fn handle(
         }
         Asked::Ids(ids) => ids.into_iter().map(|id| topic_by_id(view, &access, id, ctx)).collect(),
         Asked::Names(names) => {
-            let mut auto_create = Some(auto_create).filter(|_| request.allow_auto_topic_creation);
+            let mut auto_create = request.allow_auto_topic_creation.then_some(auto_create);
             let named = |name: String| match view.image.topic_by_name(&name) {
                 _ if !access.allows(AclOperation::Describe, ResourceType::Topic, &name) => {
                     failed(ErrorCode::TOPIC_AUTHORIZATION_FAILED).with_name(Some(TopicName(name.into())))
@@ -67,6 +68,7 @@ pub(crate) fn handle(
             names.into_iter().map(named).collect()
         }
     };
+
     if request.include_topic_authorized_operations {
         for topic in topics.iter_mut().filter(|t| t.error_code != ErrorCode::TOPIC_AUTHORIZATION_FAILED.0) {
             if let Some(name) = &topic.name {
@@ -74,6 +76,7 @@ pub(crate) fn handle(
             }
         }
     }
+
     let mut response = MetadataResponse::default()
         .with_brokers(alive_brokers(view.image, ctx))
         .with_cluster_id(Some(StrBytes::from_string(view.config.cluster_id.clone())))
@@ -181,15 +184,17 @@ fn unknown_topic(
     auto_create: Option<&mut AutoCreate>,
     name: &str,
 ) -> MetadataResponseTopic {
-    let code = match auto_create.filter(|_| view.settings.auto_create_topics) {
+    let auto_create = if view.settings.auto_create_topics { auto_create } else { None };
+    let code = match auto_create {
         Some(_) if !access.allows_creating(name) => ErrorCode::TOPIC_AUTHORIZATION_FAILED,
         _ if topic_name::check(name).is_err() => ErrorCode::INVALID_TOPIC_EXCEPTION,
         Some(auto_create) => {
             auto_create.want(name, view.now.mono);
             // KafkaJS retries only the error of ZooKeeper mode.
-            match view.settings.is_zookeeper_compatible {
-                true => ErrorCode::LEADER_NOT_AVAILABLE,
-                false => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+            if view.settings.is_zookeeper_compatible {
+                ErrorCode::LEADER_NOT_AVAILABLE
+            } else {
+                ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
             }
         }
         None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
@@ -245,6 +250,7 @@ fn partition(
     };
     let replicas = reachable(&partition.replicas);
     let isr = reachable(&partition.isr);
+
     let (leader, error) = match reachable_leader(image, partition) {
         Ok(leader) if replicas.len() < partition.replicas.len() || isr.len() < partition.isr.len() => {
             (Some(leader), ErrorCode::REPLICA_NOT_AVAILABLE)
@@ -255,6 +261,7 @@ fn partition(
         }
         Err(error) => (None, error),
     };
+
     MetadataResponsePartition::default()
         .with_error_code(error.0)
         .with_partition_index(index.0)

@@ -28,15 +28,15 @@ pub(crate) fn handle(
     let is_from_node = request.replica_id.0 >= 0;
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|asked| {
-            let (answer, epoch) =
-                (EpochEndOffset::default().with_partition(asked.partition), asked.current_leader_epoch);
             let found = replicas.answering_partition(
                 view.image,
                 &topic.topic,
                 asked.partition,
-                epoch,
+                asked.current_leader_epoch,
                 AllowedReplicas::Any,
             );
+
+            let answer = EpochEndOffset::default().with_partition(asked.partition);
             let wanted = LeaderEpoch::from_wire(asked.leader_epoch);
             match found {
                 Ok((_, partition)) if partition.is_leader() => with_epoch_end(answer, &partition.log, wanted),
@@ -51,6 +51,7 @@ pub(crate) fn handle(
             .with_topic(topic.topic.clone())
             .with_partitions(partitions.collect())
     });
+
     let response = OffsetForLeaderEpochResponse::default().with_topics(topics.collect());
     Answer::now(ResponseKind::OffsetForLeaderEpoch(response))
 }

@@ -29,15 +29,23 @@ const FIRST_WITH_ABORTABLE: i16 = 11;
 
 /// Handles Produce. A write in a transaction waits until the coordinator has confirmed its partitions.
 pub(crate) fn handle(driver: &mut BrokerDriver<'_>, ctx: &Context, request: ProduceRequest) -> Answer {
-    let (view, replicas) = (&driver.quorum.view(driver.env), &mut driver.broker.replicas);
+    let view = &driver.quorum.view(driver.env);
+    let replicas = &mut driver.broker.replicas;
     let Some(transactional_id) = request.transactional_id.as_ref().map(ToString::to_string) else {
         return append(view, replicas, ctx, &request, &RefusedPartitions::new());
     };
+
     let (producers, partitions) = transactional_batches(view.image, &view.access(ctx), replicas, &request);
     match producers.first().copied() {
         Some(producer) if producers.len() == 1 => {
-            let (ctx, client, work) = (ctx.clone(), client(ctx.version), Work::Produce(request));
-            let write = TxnWrite { ctx, transactional_id, producer, client, partitions, work };
+            let write = TxnWrite {
+                ctx: ctx.clone(),
+                transactional_id,
+                producer,
+                client: client(ctx.version),
+                partitions,
+                work: Work::Produce(request),
+            };
             driver.txn_driver().write_in_transaction(write)
         }
         // Without a transactional batch, there are no partitions to reject.
@@ -64,10 +72,12 @@ fn transactional_batches(
     replicas: &Replicas,
     request: &ProduceRequest,
 ) -> (BTreeSet<Producer>, BTreeMap<PartitionKey, i32>) {
-    let (mut producers, mut partitions) = (BTreeSet::new(), BTreeMap::new());
+    let mut producers = BTreeSet::new();
+    let mut partitions = BTreeMap::new();
     if !allows_transaction(access, request) {
         return (producers, partitions);
     }
+
     let topics = request.topics.iter();
     let allowed = topics.filter(|t| access.require_on_topic(AclOperation::Write, &t.topic, image).is_ok());
     let all = allowed.flat_map(|t| t.partitions.iter().map(|p| (&t.topic, p)));

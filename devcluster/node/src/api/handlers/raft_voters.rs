@@ -53,12 +53,14 @@ fn registered_voter(
     view: &ClusterView<'_>,
     request: &AddRaftVoterRequest,
 ) -> Result<Voter, VoterChangeError> {
-    let (id, name) = (NodeId(request.voter_id), &view.settings.listeners.controller.name);
+    let id = NodeId(request.voter_id);
+    let name = &view.settings.listeners.controller.name;
     let Some(requested) = request.listeners.iter().find(|listener| listener.name.eq_ignore_ascii_case(name))
     else {
         let message = format!("the request has no address of the listener {name}");
         return Err(VoterChangeError::new(Refusal::InvalidRequest, message));
     };
+
     let registered = view.image.controller(id).and_then(|controller| {
         Some((controller, controller.endpoints.iter().find(|endpoint| endpoint.name == *name)?))
     });
@@ -70,6 +72,7 @@ fn registered_voter(
         let message = format!("controller {id} listens on port {}, not {}", endpoint.port, requested.port);
         return Err(VoterChangeError::new(Refusal::InvalidRequest, message));
     }
+
     Ok(Voter {
         directory: directory(request.voter_directory_id),
         endpoints: vec![Endpoint {

@@ -40,16 +40,22 @@ pub(crate) fn handle(
     if let Err(code) = driver.shares.sessions.acknowledge(&member, request.share_session_epoch) {
         return refused(code);
     }
+
     // As in Kafka, a partition without acknowledgements has no result.
-    request
-        .topics
-        .iter_mut()
-        .for_each(|topic| topic.partitions.retain(|p| !p.acknowledgement_batches.is_empty()));
+    for topic in &mut request.topics {
+        topic.partitions.retain(|p| !p.acknowledgement_batches.is_empty());
+    }
     let asked = acknowledgements!(request.topics).collect();
-    let (outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
+
+    let renews = request.is_renew_ack;
     let ends_session = request.share_session_epoch == ENDS;
-    let (local, stage) = (ctx.local.clone(), Stage::Acknowledge);
-    let request = ShareRequest { member, local, outcomes, ends_session, stage };
+    let request = ShareRequest {
+        member,
+        local: ctx.local.clone(),
+        outcomes: Outcomes::default(),
+        ends_session,
+        stage: Stage::Acknowledge,
+    };
     driver.begin_share_request(
         ctx.token,
         NewShareRequest { request, acknowledgements: asked, renews, is_late: false },

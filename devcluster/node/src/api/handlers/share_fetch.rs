@@ -60,16 +60,21 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
         Ok(member) => member,
         Err(code) => return refused(code),
     };
-    let is_empty =
+    let fetches_nothing =
         (request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms) == (0, 0, 0, 0);
-    let Some(conn) = driver.env.conns.conn_of(ctx.token).filter(|_| !request.is_renew_ack || is_empty) else {
+    if request.is_renew_ack && !fetches_nothing {
+        return refused(ErrorCode::INVALID_REQUEST);
+    }
+    let Some(conn) = driver.env.conns.conn_of(ctx.token) else {
         return refused(ErrorCode::INVALID_REQUEST);
     };
+
     let quota = view.quotas.of(ctx, QuotaKind::Fetch);
     request.max_bytes = request.max_bytes.min(view.quotas.max_fetch_bytes(quota.as_ref(), view.now.mono));
     let asked = acknowledgements!(request.topics);
     let asked: Vec<Asked> =
         asked.filter(|(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty())).collect();
+
     let change = session_change(&request, !asked.is_empty());
     let max_sessions = view.configs().broker_i64("group.share.max.share.sessions");
     let max_sessions = usize::try_from(max_sessions).unwrap_or(usize::MAX);
@@ -79,6 +84,7 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
     let is_new = |key: &PartitionKey| !known.contains(key) && !change.forgotten.contains(key);
     let added = change.added.iter().copied().filter(is_new).collect();
     let partitions = driver.shares.sessions.fetch(&member, conn, change, max_sessions);
+
     let ends_session = request.share_session_epoch == ENDS;
     let access = view.access(ctx);
     let denial = |key: &PartitionKey| {
@@ -98,9 +104,12 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
             (Stage::Fetching(wait), asked)
         }
     };
-    let (mut outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
+
+    let mut outcomes = Outcomes::default();
     outcomes.codes.extend(asked.iter().filter_map(|(key, _)| denial(key)));
     asked.retain(|(key, _)| !outcomes.codes.contains_key(key));
+
+    let renews = request.is_renew_ack;
     let request = ShareRequest { member, local: ctx.local.clone(), outcomes, ends_session, stage };
     let request = NewShareRequest { request, acknowledgements: asked, renews, is_late: max_wait.is_zero() };
     driver.begin_share_request(ctx.token, request)
@@ -113,8 +122,12 @@ fn session_change(request: &ShareFetchRequest, has_acknowledgements: bool) -> Se
     });
     let forgotten = request.forgotten_topics_data.iter();
     let forgotten = forgotten.flat_map(|topic| keys(topic.topic_id, topic.partitions.iter().copied()));
-    let (epoch, added, forgotten) = (request.share_session_epoch, added.collect(), forgotten.collect());
-    SessionChange { epoch, added, forgotten, has_acknowledgements }
+    SessionChange {
+        epoch: request.share_session_epoch,
+        added: added.collect(),
+        forgotten: forgotten.collect(),
+        has_acknowledgements,
+    }
 }
 
 fn wait(
@@ -177,8 +190,10 @@ pub(crate) fn implied_partitions(broker: &Broker, request: &ShareFetchRequest) -
     if request.share_session_epoch <= 0 || request.is_renew_ack {
         return Vec::new();
     }
+
     let is_implied = |key: &PartitionKey| {
-        let (id, index) = (key.topic.0, key.partition.0);
+        let id = key.topic.0;
+        let index = key.partition.0;
         let mut named = request.topics.iter().filter(|t| t.topic_id == id).flat_map(|t| &t.partitions);
         let mut forgotten = request.forgotten_topics_data.iter().filter(|t| t.topic_id == id);
         !named.any(|p| p.partition_index == index) && !forgotten.any(|t| t.partitions.contains(&index))

@@ -101,17 +101,20 @@ pub(crate) fn add_partitions(
     ctx: &Context,
     request: AddPartitionsToTxnRequest,
 ) -> Answer {
-    let transactions = match ctx.version >= FIRST_BATCHED {
-        true => request.transactions,
-        false => vec![
+    let transactions = if ctx.version >= FIRST_BATCHED {
+        request.transactions
+    } else {
+        vec![
             AddPartitionsToTxnTransaction::default()
                 .with_transactional_id(request.v3_and_below_transactional_id)
                 .with_producer_id(request.v3_and_below_producer_id)
                 .with_producer_epoch(request.v3_and_below_producer_epoch)
                 .with_topics(request.v3_and_below_topics),
-        ],
+        ]
     };
-    let (mut named, mut parts) = (Vec::new(), Vec::new());
+
+    let mut named = Vec::new();
+    let mut parts = Vec::new();
     for transaction in transactions {
         let partitions = partitions(&transaction.topics);
         named.push((transaction.transactional_id.clone(), partitions.clone()));
@@ -119,6 +122,7 @@ pub(crate) fn add_partitions(
             parts.push(Err(TxnResponse::Verify(refused)));
             continue;
         }
+
         let producer =
             Producer { id: ProducerId(transaction.producer_id.0), epoch: transaction.producer_epoch };
         let request = AddPartitions {
@@ -127,11 +131,11 @@ pub(crate) fn add_partitions(
             partitions,
             client_version: if ctx.version >= FIRST_BATCHED { IMPLICIT } else { EXPLICIT },
         };
-        parts.push(Ok(match transaction.verify_only {
-            true => TxnRequest::Verify(request),
-            false => TxnRequest::Add(request),
-        }));
+        let part =
+            if transaction.verify_only { TxnRequest::Verify(request) } else { TxnRequest::Add(request) };
+        parts.push(Ok(part));
     }
+
     driver.ask_transaction_coordinators(ctx, TxnApi::AddPartitions(named), parts)
 }
 
@@ -147,6 +151,7 @@ pub(in crate::api) fn authorize_partitions(
     if !access.is_restricted() {
         return Ok(&[]);
     }
+
     access.require(Write, ResourceType::TransactionalId, &request.v3_and_below_transactional_id)?;
     let names = request.v3_and_below_topics.iter().map(|topic| topic.name.as_str());
     let mut denied: Vec<&str> = names
@@ -155,6 +160,7 @@ pub(in crate::api) fn authorize_partitions(
     if denied.is_empty() {
         return Ok(&[]);
     }
+
     denied.sort_unstable();
     let not_attempted = ErrorCode::OPERATION_NOT_ATTEMPTED.into();
     let mut response = RequestKind::from(request.clone()).refuse_with_items(&not_attempted, *version);

@@ -40,6 +40,7 @@ pub(crate) fn handle(driver: &mut TxnDriver<'_>, ctx: &Context, request: TxnOffs
     let (request, refused) =
         known_commits(driver.quorum.image(), without_producer(request), ctx.version >= FIRST_BY_ID);
     let known = KnownCommit { request, refused };
+
     if known.request.topics.is_empty() {
         return known.refuse(ErrorCode::NONE);
     }
@@ -49,7 +50,13 @@ pub(crate) fn handle(driver: &mut TxnDriver<'_>, ctx: &Context, request: TxnOffs
     let Some(key) = driver.group_partition(known.request.group_id.as_str()) else {
         return known.refuse(ErrorCode::NOT_COORDINATOR);
     };
-    let (ctx, client, work) = (ctx.clone(), client(ctx.version), Work::OffsetCommit(known));
-    let partitions = BTreeMap::from([(key, 0)]);
-    driver.write_in_transaction(TxnWrite { ctx, transactional_id, producer, client, partitions, work })
+
+    driver.write_in_transaction(TxnWrite {
+        ctx: ctx.clone(),
+        transactional_id,
+        producer,
+        client: client(ctx.version),
+        partitions: BTreeMap::from([(key, 0)]),
+        work: Work::OffsetCommit(known),
+    })
 }
