@@ -102,6 +102,7 @@ fn creatable(name: &str, env: &Env) -> CreatableTopic {
     let settings = &env.settings;
     let is_set = |property: &str| env.properties.contains_key(property);
     let topic = CreatableTopic::default().with_name(TopicName(StrBytes::from_string(name.to_owned())));
+
     let (partitions, replicas, configs) = match name {
         CONSUMER_OFFSETS => (
             settings.offsets_topic_partitions,
@@ -125,6 +126,7 @@ fn creatable(name: &str, env: &Env) -> CreatableTopic {
             Vec::new(),
         ),
     };
+
     let configs = configs.into_iter().map(|(key, value)| {
         CreatableTopicConfig::default()
             .with_name(StrBytes::from_static_str(key))

@@ -220,6 +220,7 @@ pub(crate) trait CoordinatorDriver {
         let (coordinators, mut driver) = self.parts();
         let now = driver.env.now;
         let Leadership { key, epoch } = led;
+
         let batch = BatchBuilder::new(Offset::ZERO);
         let mut batch = match transaction {
             Some(Producer { id, epoch }) => batch.producer(id, epoch, None).transactional(),
@@ -228,12 +229,14 @@ pub(crate) trait CoordinatorDriver {
         for (record_key, value) in records {
             batch.push(now.wall_ms, Some(record_key), value.as_deref(), &[]);
         }
+
         let appended = driver.replicas.append_own(key, epoch, &batch.build(), Origin::Coordinator, now);
         driver.handle_storage_errors();
         match appended {
             Ok(end) => {
                 let count = i64::try_from(records.len()).unwrap_or(i64::MAX);
-                let (partition, first) = (key.partition, Offset(end.0 - count));
+                let partition = key.partition;
+                let first = Offset(end.0 - count);
                 let owner = Owner::Coordinator(ShardAppend { kind: Self::Shard::KIND, partition, id, first });
                 // The shards have their own timeouts for requests.
                 driver.replicas.appends.add(key, end, epoch, owner, Mono(u64::MAX));
@@ -358,7 +361,8 @@ fn replay_batches(
 fn replay<S: Shard>(shard: &mut S, batch: &Batch<'_>) -> Result<(), String> {
     let header = &batch.header;
     let payload = batch.payload(Limit::default()).map_err(|error| error.to_string())?;
-    let producer = header.producer_id.filter(|_| header.attributes.is_transactional());
+    let producer = if header.attributes.is_transactional() { header.producer_id } else { None };
+
     let mut result = Ok(());
     for record in payload.records() {
         let record = record.map_err(|error| error.to_string())?;

@@ -151,16 +151,24 @@ impl BrokerDriver<'_> {
         if !lifecycle.is_due(now) {
             return;
         }
-        let (applied, committed) = (self.quorum.applied(), self.quorum.committed());
+
+        let applied = self.quorum.applied();
+        let committed = self.quorum.committed();
         let registered = lifecycle.epoch().is_some_and(|epoch| {
             self.quorum.image().broker(self.env.config.node_id).is_some_and(|b| b.epoch == epoch)
         });
         let ready = registered && applied >= committed && *is_serving;
+
         let features = features::of_broker();
         let log_dirs = self.env.log_dirs.ids(true);
-        let (config, listeners) = (&self.env.config, &self.env.settings.listeners);
-        let identity = Identity { config, listeners, log_dirs: &log_dirs, features: &features };
+        let identity = Identity {
+            config: &self.env.config,
+            listeners: &self.env.settings.listeners,
+            log_dirs: &log_dirs,
+            features: &features,
+        };
         let Some(mut request) = lifecycle.request(&identity, applied, ready, now) else { return };
+
         let tag = match &mut request {
             RequestKind::BrokerHeartbeat(beat) => {
                 beat.offline_log_dirs = self.env.log_dirs.ids(false).into_iter().map(|id| id.0).collect();
@@ -299,7 +307,8 @@ impl BrokerDriver<'_> {
 
     /// Handles the response to a registration or a heartbeat, or `None` if there is none.
     fn lifecycle_answered(&mut self, response: Option<ResponseKind>) -> Next {
-        let (lifecycle, now) = (&mut self.broker.lifecycle, self.env.now);
+        let lifecycle = &mut self.broker.lifecycle;
+        let now = self.env.now;
         let consequence = match response {
             Some(ResponseKind::BrokerRegistration(response)) => lifecycle.registered(&response, now),
             Some(ResponseKind::BrokerHeartbeat(response)) => {
@@ -310,6 +319,7 @@ impl BrokerDriver<'_> {
                 Consequence::None
             }
         };
+
         match consequence {
             Consequence::None => {}
             Consequence::Registered(epoch) => {

@@ -225,14 +225,18 @@ impl Lifecycle {
             self.failed(now);
             return Consequence::None;
         }
+
         self.backoff = FIRST_RETRY;
-        let pause = if self.hurry || matches!(self.stage, Stage::ShuttingDown { .. }) {
+        let pause = if self.hurry {
+            Duration::ZERO
+        } else if matches!(self.stage, Stage::ShuttingDown { .. }) {
             RETRY.min(settings.heartbeat_interval)
         } else {
             settings.heartbeat_interval
         };
-        self.next_at = Some(now.mono + if self.hurry { Duration::ZERO } else { pause });
+        self.next_at = Some(now.mono + pause);
         self.hurry = false;
+
         match &mut self.stage {
             Stage::Registered { fenced, .. } if *fenced != response.is_fenced => {
                 *fenced = response.is_fenced;
