@@ -42,8 +42,14 @@ pub(super) struct Audit {
 
 impl Audit {
     pub(super) fn new(log_dir: &Path) -> Self {
-        let (logged, learned, file) = (BTreeSet::new(), BTreeSet::new(), log_dir.join(LEARNED_FILE));
-        Self { logged, line_count: 0, lines: Vec::new(), file, learned, unsaved: Vec::new() }
+        Self {
+            logged: BTreeSet::new(),
+            line_count: 0,
+            lines: Vec::new(),
+            file: log_dir.join(LEARNED_FILE),
+            learned: BTreeSet::new(),
+            unsaved: Vec::new(),
+        }
     }
 
     /// Logs a line, unless it was logged recently.

@@ -255,7 +255,8 @@ impl Access<'_> {
         resource_type: ResourceType,
         resource_name: &'a str,
     ) -> Option<AclQuestion<'a>> {
-        let (principal, host) = (self.principal.as_str(), self.host.as_deref()?);
+        let principal = self.principal.as_str();
+        let host = self.host.as_deref()?;
         Some(AclQuestion { principal, host, operation, resource_type, resource_name })
     }
 

@@ -168,7 +168,8 @@ impl GroupDriver<'_> {
 
     /// Returns the current topics and group configs for the shards.
     fn metadata_for_groups(&mut self) -> Arc<ClusterMetadata> {
-        let (quorum, node) = (self.quorum, self.env.config.node_id);
+        let quorum = self.quorum;
+        let node = self.env.config.node_id;
         let read = || cluster_metadata::read(quorum.image(), quorum.applied(), node);
         self.groups.coordinators.setup.cluster_metadata(read)
     }

@@ -44,6 +44,7 @@ pub(crate) fn known_commits(
             topic.topic_id = known.map_or_else(Default::default, |t| t.id.0);
             (known, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
         };
+
         let is_unknown = |index| !known.is_some_and(|t| t.partitions.contains_key(&PartitionId(index)));
         let unknown = topic.partitions.extract_if(.., |p| is_unknown(p.partition_index)).map(|p| {
             OffsetCommitResponsePartition::default()
@@ -58,6 +59,7 @@ pub(crate) fn known_commits(
             refused.push(named.with_partitions(unknown));
         }
     }
+
     request.topics.retain(|topic| !topic.partitions.is_empty());
     (request, refused)
 }
@@ -93,8 +95,12 @@ pub(crate) fn known_fetches(
     group: &mut OffsetFetchRequestGroup,
     version: i16,
 ) -> Vec<OffsetFetchResponseTopics> {
+    if version < FIRST_BY_ID {
+        return Vec::new();
+    }
+    let Some(topics) = &mut group.topics else { return Vec::new() };
+
     let mut refused = Vec::new();
-    let Some(topics) = group.topics.as_mut().filter(|_| version >= FIRST_BY_ID) else { return refused };
     topics.retain_mut(|topic| {
         if let Some(known) = image.topic(TopicId(topic.topic_id)) {
             topic.name = name(&known.name);

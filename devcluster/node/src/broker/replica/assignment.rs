@@ -112,23 +112,25 @@ impl ReplicaDriver<'_> {
         // The checkpoints identify logs by topic name and describe the logs at startup. They must not be used for a
         // later log of a new topic with the same name.
         let found = &mut self.replicas.found;
-        let recovery_point = found.recovery_points.remove(&name).filter(|_| !is_stray);
-        let high_watermark =
-            found.high_watermarks.remove(&name).filter(|_| !is_stray).unwrap_or(Offset::ZERO);
-        let log_start = found.log_starts.remove(&name).filter(|_| !is_stray);
-        let cleaned_to = found.cleaned.remove(&name).filter(|_| !is_stray);
+        let unless_stray = |offset: Option<Offset>| if is_stray { None } else { offset };
+        let recovery_point = unless_stray(found.recovery_points.remove(&name));
+        let high_watermark = unless_stray(found.high_watermarks.remove(&name)).unwrap_or(Offset::ZERO);
+        let log_start = unless_stray(found.log_starts.remove(&name));
+        let cleaned_to = unless_stray(found.cleaned.remove(&name));
         let clean = found.clean.is_some();
+
         let open = self.open_at(key, dir, config, recovery_point.unwrap_or(Offset::ZERO));
         let open = OpenLog { clean, log_start, high_watermark, ..open };
         #[cfg(feature = "mutants")]
         kr_log::mutants::plant(self.env.config.mutants.log);
-        let opened = match is_new {
-            true => Log::open_new(open).map(|log| (log, Recovered::default())),
-            false => Log::open(open),
-        };
+        let opened =
+            if is_new { Log::open_new(open).map(|log| (log, Recovered::default())) } else { Log::open(open) };
+
         match opened {
             Ok((mut log, recovered)) => {
-                cleaned_to.into_iter().for_each(|offset| log.set_cleaned_to(offset));
+                if let Some(offset) = cleaned_to {
+                    log.set_cleaned_to(offset);
+                }
                 if recovered.truncated_bytes > 0 {
                     let message = format!(
                         "recovered {topic}-{}: {} bytes of a torn tail cut off",

@@ -130,6 +130,7 @@ impl ReplicaDriver<'_> {
             }
             return;
         };
+
         let label = format!("{}-{}", partition.topic, key.partition);
         match result {
             Ok((_, CleaningStep::Finished { cleaned_to })) => {
@@ -142,7 +143,7 @@ impl ReplicaDriver<'_> {
                 }
                 self.schedule_reap(key);
                 let threads = self.view().configs().broker_i64("log.cleaner.threads");
-                let rate = self.cleaner_limits(usize::try_from(threads).unwrap_or(1)).1;
+                let (_, rate) = self.cleaner_limits(usize::try_from(threads).unwrap_or(1));
                 self.hand_to_driver(key, cleaning, rate);
             }
             Ok((cleaning, CleaningStep::Working { .. })) => self.hand_to_driver(key, cleaning, f64::MAX),
