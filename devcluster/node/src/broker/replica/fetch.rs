@@ -47,6 +47,7 @@ pub(crate) fn follower_progress(
     if replica.epoch.is_some() && replica.epoch < registered {
         return;
     }
+
     let now = view.now;
     for target in targets {
         let Ok(key) = target.found else { continue };
@@ -58,6 +59,7 @@ pub(crate) fn follower_progress(
         {
             continue;
         }
+
         let Some(progress) = partition.leader().and_then(|l| l.followers.get(replica.id)) else {
             continue;
         };
@@ -65,6 +67,7 @@ pub(crate) fn follower_progress(
             || progress.log_start != target.asked.log_start_offset
             || progress.broker_epoch != replica.epoch;
         let out_of_sync = !partition.assignment.isr.contains(&replica.id);
+
         // Without progress, only the time of the fetch is updated, and no waiting request needs to be checked.
         let partition = if moved { replicas.touch(key) } else { replicas.untouched(key) };
         let Some(partition) = partition else { continue };
@@ -76,6 +79,7 @@ pub(crate) fn follower_progress(
             replica.epoch,
             now,
         );
+
         if moved {
             replicas.advance_high_watermark(view, key);
         }
@@ -100,6 +104,7 @@ pub(crate) fn complete_fetch(
     if wait.replica.is_some() {
         replicas.leader_throttle.refresh(view);
     }
+
     for target in &wait.targets {
         let answer = fetch_within_throttle(view, replicas, &wait, target, left, bytes == 0);
         let size = answer.records.as_ref().map_or(0, Piece::len);
@@ -110,15 +115,19 @@ pub(crate) fn complete_fetch(
             || answer.preferred_read_replica.is_some();
         answers.push(answer);
     }
+
     if !urgent && bytes < wait.min_bytes {
         replicas.fetches.add(token, wait);
         return Answer::Later;
     }
-    if let Some(quota) = wait.quota.as_ref().filter(|_| bytes > 0)
+
+    if bytes > 0
+        && let Some(quota) = &wait.quota
         && let Err(time) = view.quotas.meter(quota, view.now.mono, |meter| meter.try_record(bytes as f64))
     {
         return throttled(replicas, &wait, time);
     }
+
     let response = fetch_response(view, replicas, &wait, answers);
     encode(&response, wait.correlation_id, wait.version)
 }
@@ -144,12 +153,13 @@ fn fetch_within_throttle(
     left: usize,
     first: bool,
 ) -> FetchPartitionResponse<Piece> {
-    let follower = wait.replica.filter(|_| replicas.leader_throttle.has_rate());
+    let follower = if replicas.leader_throttle.has_rate() { wait.replica } else { None };
     let found =
         follower.and_then(|follower| Some((follower.id, replicas.partitions.get(&target.found.ok()?)?)));
     let Some((follower, partition)) = found else {
         return fetch_partition(view, replicas, wait, target, left, first);
     };
+
     let allowed = replicas.leader_throttle.allowance(view, partition, follower).unwrap_or(usize::MAX);
     let answer = fetch_partition(view, replicas, wait, target, left.min(allowed), first && allowed > 0);
     replicas.leader_throttle.record(view, partition, follower, answer.records.as_ref().map_or(0, Piece::len));
@@ -180,6 +190,7 @@ fn fetch_partition(
     if let Err(error) = check(partition, target, wait.replica, wait.version) {
         return failed(error);
     }
+
     let mut answer = FetchPartitionResponse {
         index: target.asked.index,
         high_watermark: Some(partition.high_watermark()),
@@ -188,12 +199,14 @@ fn fetch_partition(
         records: Some(Piece::default()),
         ..FetchPartitionResponse::default()
     };
+
     if wait.version >= FIRST_WITH_DIVERGING_EPOCH
         && let Some(diverging) = diverging(partition, &target.asked)
     {
         answer.diverging_epoch = Some(diverging);
         return answer;
     }
+
     let from = target.asked.fetch_offset;
     if from < partition.log.start_offset() || from > partition.log.end_offset() {
         // Only a follower learns the range of the log.
@@ -206,6 +219,7 @@ fn fetch_partition(
         answer.preferred_read_replica = Some(follower);
         return answer;
     }
+
     let bound = wait.bound(partition);
     if from < bound {
         let max_bytes = usize::try_from(target.asked.max_bytes).unwrap_or(0).min(left);
@@ -218,12 +232,14 @@ fn fetch_partition(
             Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
         }
     }
+
     if wait.replica.is_none() && wait.isolation == IsolationLevel::ReadCommitted {
         match aborted(partition, from, answer.records.as_ref(), bound) {
             Ok(aborted) => answer.aborted_transactions = Some(aborted),
             Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
         }
     }
+
     answer
 }
 
@@ -264,6 +280,7 @@ fn fetch_response(
                 response.node_endpoints.push(endpoint);
             }
         }
+
         let is_settled = wait.replica.is_some_and(|follower| is_settled(replicas, follower, target, &answer));
         if wait.session_id != 0 {
             if is_settled {
@@ -273,6 +290,7 @@ fn fetch_response(
                 continue;
             }
         }
+
         match response.topics.last_mut() {
             Some(topic) if topic.topic == target.topic => topic.partitions.push(answer),
             _ => {
@@ -281,6 +299,7 @@ fn fetch_response(
             }
         }
     }
+
     response
 }
 

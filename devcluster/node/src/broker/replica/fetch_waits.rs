@@ -71,12 +71,13 @@ impl FetchWait {
 
     /// Returns true if a change of this partition may complete the fetch. `position` is its index in the request.
     pub(crate) fn concerns(&self, position: usize, partition: Option<&Partition>) -> bool {
-        let (Some(partition), Some(Target { asked, .. })) = (partition, self.targets.get(position)) else {
-            return true;
-        };
-        asked.current_leader_epoch.is_some_and(|e| e != partition.assignment.leader_epoch)
-            || self.replica.is_some() && !partition.is_leader()
-            || self.bound(partition) > asked.fetch_offset
+        let Some(partition) = partition else { return true };
+        let Some(Target { asked, .. }) = self.targets.get(position) else { return true };
+
+        let is_other_epoch =
+            asked.current_leader_epoch.is_some_and(|e| e != partition.assignment.leader_epoch);
+        let is_follower_of_non_leader = self.replica.is_some() && !partition.is_leader();
+        is_other_epoch || is_follower_of_non_leader || self.bound(partition) > asked.fetch_offset
     }
 
     /// Returns the offset below which the client may read.

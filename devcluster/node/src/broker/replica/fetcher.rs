@@ -183,7 +183,8 @@ fn changes(
         let Some(key) = fetcher.changed.pop_first() else { break };
         let topic = TopicRef::Id(key.topic);
         let is_fetched = fetcher.partitions.get(&key) == Some(&State::Fetching);
-        let Some(partition) = partitions.get(&key).filter(|_| is_fetched) else {
+        let partition = if is_fetched { partitions.get(&key) } else { None };
+        let Some(partition) = partition else {
             if fetcher.in_session.remove(&key).is_some() {
                 left -= 1;
                 match forgotten.last_mut().filter(|last| last.topic == topic) {
@@ -193,6 +194,7 @@ fn changes(
             }
             continue;
         };
+
         let wanted = position(partition, max_bytes);
         if fetcher.in_session.insert(key, wanted) != Some(wanted) {
             left -= 1;
@@ -203,6 +205,7 @@ fn changes(
             }
         }
     }
+
     FetchRequest {
         isolation_level: IsolationLevel::ReadUncommitted,
         session_id: fetcher.session_id,
@@ -274,11 +277,13 @@ impl ReplicaDriver<'_> {
 
     /// Continues the partitions of a leader that the replication throttle no longer delays.
     fn check_throttled(&mut self, leader: NodeId) {
-        let (view, replicas) = (&self.quorum.view(self.env), &mut *self.replicas);
+        let view = &self.quorum.view(self.env);
+        let replicas = &mut *self.replicas;
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
         if fetcher.throttle_check_at.take_if(|at| *at <= view.now.mono).is_none() {
             return;
         }
+
         replicas.follower_throttle.refresh(view);
         for key in std::mem::take(&mut fetcher.throttled) {
             let Some(partition) = replicas.partitions.get(&key) else { continue };
@@ -289,8 +294,11 @@ impl ReplicaDriver<'_> {
 
     /// Records the bytes that a leader has sent for a partition, and pauses it if they exceed the replication throttle.
     fn charge_throttle(&mut self, leader: NodeId, key: PartitionKey, bytes: usize) {
-        let (view, replicas) = (&self.quorum.view(self.env), &mut *self.replicas);
-        let (throttle, follower) = (&mut replicas.follower_throttle, view.config.node_id);
+        let view = &self.quorum.view(self.env);
+        let replicas = &mut *self.replicas;
+        let throttle = &mut replicas.follower_throttle;
+        let follower = view.config.node_id;
+
         if throttle.has_rate()
             && let Some(partition) = replicas.partitions.get(&key)
             && let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader)
@@ -310,6 +318,7 @@ impl ReplicaDriver<'_> {
             fetcher.retry_at = Some(now.mono + self.env.settings.replica_fetch_backoff);
             return false;
         };
+
         fetcher.resume(now.mono);
         let mut request = changes(fetcher, &replicas.partitions, self.env.settings.replica_fetch_bytes);
         if fetcher.in_session.is_empty() && request.forgotten.is_empty() {
@@ -317,20 +326,26 @@ impl ReplicaDriver<'_> {
             fetcher.retry_at = None;
             return false;
         }
+
         request.replica = Some(FetchReplica { id: self.env.config.node_id, epoch });
         // If there are more changes, the leader answers immediately, and the next request contains them.
-        let wait =
+        let mut wait =
             if fetcher.changed.is_empty() { self.env.settings.replica_fetch_wait } else { Duration::ZERO };
-        let until_resume =
-            fetcher.paused.first().filter(|_| self.env.settings.hints).map(|(at, _)| *at - now.mono);
-        let wait = until_resume.map_or(wait, |time| wait.min(time + Duration::from_millis(1)));
+        if self.env.settings.hints
+            && let Some((resume_at, _)) = fetcher.paused.first()
+        {
+            let until_resume = *resume_at - now.mono;
+            wait = wait.min(until_resume + Duration::from_millis(1));
+        }
         request.max_wait_ms = i32::try_from(wait.as_millis()).unwrap_or(i32::MAX);
         request.min_bytes = 1;
         request.max_bytes = self.env.settings.replica_fetch_response_bytes;
+
         replicas.fetchers.next_generation += 1;
         fetcher.generation = replicas.fetchers.next_generation;
         fetcher.in_flight = true;
         fetcher.retry_at = None;
+
         let tag = CallTag::ReplicaFetch { leader, generation: fetcher.generation };
         let timeout = self.env.settings.replica_fetch_wait + FETCH_GRACE;
         let call = Call { tag, body: CallBody::Fetch(Box::new(request)), timeout };
@@ -354,6 +369,7 @@ impl ReplicaDriver<'_> {
             return;
         }
         fetcher.in_flight = false;
+
         let response = match result {
             Ok(CallReply::Fetch(response)) => *response,
             _ => {
@@ -371,6 +387,7 @@ impl ReplicaDriver<'_> {
             }
             return;
         }
+
         fetcher.session_id = response.session_id;
         fetcher.session_epoch = match response.session_id {
             0 => 0,
@@ -379,9 +396,10 @@ impl ReplicaDriver<'_> {
         };
         let is_sessionless = response.session_id == 0;
         fetcher.is_session_refused = is_sessionless;
+
         let mut answers = response.topics.iter().flat_map(|topic| &topic.partitions);
-        fetcher.refusals =
-            fetcher.refusals.saturating_add(answers.any(|answer| !answer.error.is_ok()).into());
+        let has_refusal = answers.any(|answer| !answer.error.is_ok());
+        fetcher.refusals = fetcher.refusals.saturating_add(has_refusal.into());
         self.copy(leader, response);
         // The partitions are removed only now, because they are needed to interpret the response.
         if is_sessionless && let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) {
@@ -410,6 +428,7 @@ impl ReplicaDriver<'_> {
             return;
         }
         let Some(partition) = replicas.partitions.get(&key) else { return };
+
         // The response is outdated, because the leader epoch or the log has changed since the request.
         if asked.current_leader_epoch != Some(partition.assignment.leader_epoch)
             || asked.fetch_offset != partition.log.end_offset()
@@ -418,11 +437,13 @@ impl ReplicaDriver<'_> {
             fetcher.changed.insert(key);
             return;
         }
+
         match answer.error {
             ErrorCode::NONE if self.copy_records(key, &answer) => return,
             ErrorCode::OFFSET_OUT_OF_RANGE => self.out_of_range(key, &answer),
             _ => {}
         }
+
         let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) else { return };
         if answer.error == ErrorCode::FENCED_LEADER_EPOCH {
             fetcher.partitions.insert(key, State::Fenced);
@@ -433,7 +454,8 @@ impl ReplicaDriver<'_> {
             let early =
                 FIRST_BACKOFF.saturating_mul(2_u32.saturating_pow(fetcher.refusals.saturating_sub(1)));
             let is_early = self.env.settings.hints && fetcher.refusals > 0;
-            fetcher.pause(key, self.env.now.mono + if is_early { early.min(longest) } else { longest });
+            let backoff = if is_early { early.min(longest) } else { longest };
+            fetcher.pause(key, self.env.now.mono + backoff);
         }
     }
 
@@ -446,6 +468,7 @@ impl ReplicaDriver<'_> {
         let Some(partition) = self.replicas.touch(key) else { return true };
         let label = format!("{}-{}", partition.topic, key.partition);
         let recovery_point = partition.log.recovery_point();
+
         let result = (|| {
             if let Some(diverging) = answer.diverging_epoch {
                 let to = partition.divergence_point(diverging.epoch, diverging.end_offset);
@@ -465,10 +488,12 @@ impl ReplicaDriver<'_> {
             }
             Ok(())
         })();
+
         let went_back = partition.log.recovery_point() < recovery_point;
         if went_back {
             self.checkpoint_truncation();
         }
+
         match result {
             Ok(()) => true,
             Err(kr_log::AppendError::Storage(error)) => {

@@ -28,18 +28,18 @@ const MAX_PARTITIONS: usize = 5_000;
 impl Replicas {
     /// Advances the high watermark of a partition that this broker leads, if possible.
     pub(crate) fn advance_high_watermark(&mut self, view: &ClusterView<'_>, key: PartitionKey) {
-        let (image, lag, now) = (view.image, view.settings.replica_lag_max, view.now);
         let Some(partition) = self.partitions.get_mut(&key) else { return };
-        if partition.advance_high_watermark(lag, |id, epoch| eligible(image, key, id, epoch), now) {
+        let is_eligible = |id, epoch| eligible(view.image, key, id, epoch);
+        if partition.advance_high_watermark(view.settings.replica_lag_max, is_eligible, view.now) {
             self.touched.insert(key);
         }
     }
 
     /// Requests to add a follower to the ISR if it has caught up.
     pub(crate) fn try_expand_isr(&mut self, view: &ClusterView<'_>, key: PartitionKey, id: NodeId) {
-        let (image, lag, now) = (view.image, view.settings.replica_lag_max, view.now);
         let Some(partition) = self.partitions.get_mut(&key) else { return };
-        if partition.expand_isr(id, lag, |id, epoch| eligible(image, key, id, epoch), now) {
+        let is_eligible = |id, epoch| eligible(view.image, key, id, epoch);
+        if partition.expand_isr(id, view.settings.replica_lag_max, is_eligible, view.now) {
             self.isr.dirty(key);
         }
     }
@@ -57,9 +57,11 @@ impl ReplicaDriver<'_> {
     }
 
     pub(super) fn shrink_isrs(&mut self) {
-        let (lag, now) = (self.env.settings.replica_lag_max, self.env.now);
+        let now = self.env.now;
+        let max_lag = self.env.settings.replica_lag_max;
         let patience = self.env.config.replica_patience();
-        let lag = |id| lag + patience.get(&id).copied().unwrap_or_default();
+        let lag = |id| max_lag + patience.get(&id).copied().unwrap_or_default();
+
         let Replicas { index, partitions, isr, .. } = self.replicas;
         index.lagging.retain(|key| {
             let Some(partition) = partitions.get_mut(key) else { return false };
@@ -79,11 +81,14 @@ impl ReplicaDriver<'_> {
         {
             return;
         }
-        let Some(epoch) = epoch.filter(|_| has_controller) else {
+
+        let epoch = if has_controller { epoch } else { None };
+        let Some(epoch) = epoch else {
             // This is retried later. A request with thousands of partitions takes too long to be built in vain.
             self.replicas.isr.retry_at = Some(now + RETRY);
             return;
         };
+
         let keys: BTreeSet<PartitionKey> = sender.dirty.iter().copied().take(MAX_PARTITIONS).collect();
         let (request, sent) = self.alter_partition(epoch, &keys);
         let sender = &mut self.replicas.isr;
@@ -91,6 +96,7 @@ impl ReplicaDriver<'_> {
         if sent.is_empty() {
             return;
         }
+
         sender.retry_at = None;
         sender.in_flight = Some(sent);
         if !self.env.call_controller(
@@ -112,10 +118,11 @@ impl ReplicaDriver<'_> {
         let mut sent = BTreeSet::new();
         for key in keys {
             let Some(partition) = self.replicas.touch(*key) else { continue };
-            let (assignment, role) = (&partition.assignment, &mut partition.role);
-            let Role::Leader(leader) = role else { continue };
+            let assignment = &partition.assignment;
+            let Role::Leader(leader) = &mut partition.role else { continue };
             let Some(change) = &mut leader.change else { continue };
             change.sent = true;
+
             let mut data = PartitionData::default();
             data.partition_index = key.partition.0;
             data.leader_epoch = assignment.leader_epoch.0;
@@ -134,6 +141,7 @@ impl ReplicaDriver<'_> {
             topics.entry(key.topic).or_default().push(data);
             sent.insert(*key);
         }
+
         let mut request = AlterPartitionRequest::default();
         request.broker_id = self.env.config.node_id.0.into();
         request.broker_epoch = epoch.0;
@@ -191,8 +199,10 @@ impl ReplicaDriver<'_> {
         let Some(partition) = self.replicas.touch(key) else { return false };
         match code {
             ErrorCode::NONE => {
-                partition.isr_changed(isr, epochs.0, epochs.1);
+                let (leader_epoch, partition_epoch) = epochs;
+                partition.isr_changed(isr, leader_epoch, partition_epoch);
                 self.advance_high_watermark(key);
+
                 // Another follower may have caught up while the request was pending.
                 let followers: Vec<NodeId> = self
                     .replicas

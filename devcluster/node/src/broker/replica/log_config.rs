@@ -65,12 +65,14 @@ fn of_topic(scope: &Scope<'_>, topic: &str) -> LogConfig {
     let span = |key: &str| u64::try_from(number(key)).ok().map(Duration::from_millis);
     let forever = Duration::MAX;
     let text = |key: &str| scope.topic(topic, key);
+
     let policy = text("cleanup.policy");
     let is_compacted = policy.split(',').any(|p| p.trim() == "compact");
     let max_compaction_lag =
         span("max.compaction.lag.ms").filter(|lag| *lag != MS_FOREVER).unwrap_or(forever);
     // The active segment is never compacted, so it must be rolled in time for the maximum compaction lag.
     let segment_age = span("segment.ms").unwrap_or(forever);
+
     LogConfig {
         segment_bytes: bytes("segment.bytes"),
         segment_age: if is_compacted { segment_age.min(max_compaction_lag) } else { segment_age },

@@ -291,6 +291,7 @@ impl Replicas {
         for key in std::mem::take(&mut self.touched) {
             self.index.update(key, self.partitions.get(&key).map(Box::as_ref));
         }
+
         let mut checkpoints = Vec::new();
         for dir in dirs {
             let cleaned = self.offsets_in(dir, |p| p.log.cleaned_to());
@@ -303,6 +304,7 @@ impl Replicas {
             let all = [marks, starts, ends].into_iter().chain(cleaned);
             checkpoints.extend(all.map(|(file, offsets)| (dir.join(file), offsets)));
         }
+
         for (_, partition) in std::mem::take(&mut self.partitions) {
             partition.log.close_unsynced()?;
         }
@@ -310,12 +312,14 @@ impl Replicas {
             let synced = disk.sync_all(dir);
             synced.map_err(|source| LogError::Io { action: "sync", path: dir.clone(), source })?;
         }
+
         for (path, offsets) in checkpoints {
             checkpoint::write_offsets(disk, &path, &offsets)?;
         }
         for (_, delayed_deletions) in self.delayed_deletions.dirs {
             let _ = disk.remove_dir_all(&delayed_deletions);
         }
+
         // The file of a clean shutdown must not overtake the checkpoints.
         for dir in dirs {
             disk.sync_dir(dir).map_err(|source| LogError::Io {
@@ -394,7 +398,8 @@ impl IsrSender {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        self.retry_at.filter(|_| self.in_flight.is_none() && !self.dirty.is_empty())
+        let has_unsent_changes = self.in_flight.is_none() && !self.dirty.is_empty();
+        if has_unsent_changes { self.retry_at } else { None }
     }
 }
 
@@ -431,7 +436,7 @@ struct LogCopy {
 
 impl Moves {
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        self.next_at.filter(|_| !self.copies.is_empty())
+        if self.copies.is_empty() { None } else { self.next_at }
     }
 
     /// Returns the copy of a partition's log.

@@ -35,20 +35,24 @@ impl ReplicaDriver<'_> {
         if copy.is_some_and(|copy| copy.dir().starts_with(to)) {
             return;
         }
+
         self.cancel_move(key);
         if stays {
             return;
         }
+
         let id = self.env.random_uuid();
         let Some(partition) = self.replicas.partitions.get(&key) else { return };
         let dir = to.join(layout::partition_dir_in(DirState::Future, &partition.topic, key.partition, id));
-        let (start, truncations) = (partition.log.start_offset(), partition.log.truncations());
+        let start = partition.log.start_offset();
+        let truncations = partition.log.truncations();
         let config = partition.log.config().clone();
         let open = self.open_at(key, dir, config, Offset::ZERO);
         let opened = Log::open(open).and_then(|(mut log, _)| {
             log.truncate_fully_and_start_at(start)?;
             Ok(log)
         });
+
         match opened {
             Ok(log) => {
                 let now = self.env.now.mono;
@@ -102,15 +106,19 @@ impl ReplicaDriver<'_> {
             self.cancel_move(key);
             return Ok(Progress::Behind);
         };
-        let (start, end) = (partition.log.start_offset(), partition.log.end_offset());
+
+        let start = partition.log.start_offset();
+        let end = partition.log.end_offset();
         if copy.truncations != partition.log.truncations() || copy.log.end_offset() < start {
             copy.truncations = partition.log.truncations();
             copy.log.truncate_fully_and_start_at(start)?;
         }
+
         let from = copy.log.end_offset();
         if from >= end {
             return Ok(Progress::Complete);
         }
+
         let records = partition.log.read(from, SLICE, true, end).map_err(|error| match error {
             ReadError::Storage(error) => error,
             other => LogError::Corrupt { path: copy.log.dir().to_owned(), reason: other.to_string() },
@@ -130,10 +138,13 @@ impl ReplicaDriver<'_> {
         let Some(partition) = replicas.partitions.get(&key).filter(|p| !p.log.is_being_cleaned()) else {
             return Ok(());
         };
-        let (start, end) = (partition.log.start_offset(), partition.log.end_offset());
-        let (topic, config) = (partition.topic.clone(), partition.log.config().clone());
+        let start = partition.log.start_offset();
+        let end = partition.log.end_offset();
+        let topic = partition.topic.clone();
+        let config = partition.log.config().clone();
         let cleaned_to = partition.log.cleaned_to();
         let high_watermark = partition.high_watermark();
+
         let Some(copy) = replicas.moves.copies.remove(&key) else { return Ok(()) };
         let from = copy.log.dir().to_owned();
         copy.log.close(true)?;
@@ -146,10 +157,14 @@ impl ReplicaDriver<'_> {
             self.env.disk.rename(&from, &to).map_err(io("rename"))?;
             self.env.disk.sync_dir(to.parent().unwrap_or(&to)).map_err(io("sync"))?;
         }
+
         let open = self.open_at(key, to, config, end);
         let (mut log, _) =
             Log::open(OpenLog { clean: true, log_start: Some(start), high_watermark, ..open })?;
-        cleaned_to.into_iter().for_each(|offset| log.set_cleaned_to(offset));
+        if let Some(offset) = cleaned_to {
+            log.set_cleaned_to(offset);
+        }
+
         let id = self.env.random_uuid();
         let Some(partition) = self.replicas.touch(key) else { return Ok(()) };
         partition.segments_flushed = log.segment_count();

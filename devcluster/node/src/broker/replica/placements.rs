@@ -77,7 +77,8 @@ impl Placements {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        self.retry_at.filter(|_| self.in_flight.is_empty() && !self.waiting.is_empty())
+        let has_unsent_placements = self.in_flight.is_empty() && !self.waiting.is_empty();
+        if has_unsent_placements { self.retry_at } else { None }
     }
 }
 

@@ -65,7 +65,7 @@ impl Preload {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        self.due.filter(|_| self.is_pending())
+        if self.is_pending() { self.due } else { None }
     }
 
     /// Closes logs that are no longer needed, because their partitions were deleted or moved in the meantime.

@@ -63,6 +63,7 @@ pub(crate) fn append(
         _ => Some(ErrorCode::INVALID_REQUIRED_ACKS),
     };
     let writing = Writing { ctx, acks: request.acks, refused_writes };
+
     let throttle_time_ms = throttle_millis(ctx.throttle_time);
     let mut response = ProduceResponse { throttle_time_ms, ..ProduceResponse::default() };
     let mut replicating = Vec::new();
@@ -89,6 +90,7 @@ pub(crate) fn append(
         response.topics.push(ProduceTopicResponse { topic: topic.topic.clone(), partitions: answers });
     }
     add_leader_hints(view.image, ctx.version, &ctx.local, &mut response);
+
     if request.acks == 0 {
         return unanswered(&response);
     }
@@ -119,7 +121,7 @@ fn produce(
     topic: &TopicRef,
     partition: &ProducePartition,
 ) -> Result<(ProducePartitionResponse, PartitionKey, LeaderEpoch, Offset), Failure> {
-    let (ctx, acks) = (writing.ctx, writing.acks);
+    let Writing { ctx, acks, .. } = *writing;
     let key = replicas.find_partition(view.image, topic, partition.index)?;
     if let Some(code) = writing.refused_writes.get(&key) {
         return Err(Failure::unconfirmed(*code, ctx.version));
@@ -128,6 +130,7 @@ fn produce(
     let records = records
         .ok_or_else(|| Failure::with_message(ErrorCode::INVALID_RECORD, "the request has no batch"))?;
     let header = check_batch(records, ctx.version)?;
+
     let now = view.now;
     let Some(partition_state) = replicas.touch(key) else {
         return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
@@ -135,6 +138,7 @@ fn produce(
     if topic_name::is_internal(&partition_state.topic) && ctx.client_id != "__admin_client" {
         return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
     }
+
     let log_start = partition_state.log.start_offset();
     partition_state.writable(acks == -1).map_err(|why| match why {
         NotWritable::NotLeader => Failure::code(ErrorCode::NOT_LEADER_OR_FOLLOWER),
@@ -147,6 +151,7 @@ fn produce(
         let checked = partition_state.check_first_write(write);
         checked.map_err(|code| Failure { log_start: Some(log_start), ..Failure::code(code) })?;
     }
+
     let epoch = partition_state.assignment.leader_epoch;
     let appended = match partition_state.log.append_as_leader(records, epoch, Origin::Client, now) {
         Ok(appended) => {
@@ -163,6 +168,7 @@ fn produce(
         Err(error) => return Err(Failure::append(&error, log_start)),
     };
     replicas.advance_high_watermark(view, key);
+
     let answer = ProducePartitionResponse {
         index: partition.index,
         base_offset: Some(appended.base_offset),
@@ -352,7 +358,11 @@ fn has_transactional_batch(request: &ProduceRequest) -> bool {
 
 /// Returns the properties of a transactional batch that may start a transaction, or `None` for other batches.
 fn first_write(header: &BatchHeader, version: i16) -> Option<FirstWrite> {
-    let producer = header.producer_id.filter(|_| header.attributes.is_transactional())?;
+    if !header.attributes.is_transactional() {
+        return None;
+    }
+
+    let producer = header.producer_id?;
     Some(FirstWrite {
         producer,
         epoch: header.producer_epoch,

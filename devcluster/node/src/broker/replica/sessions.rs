@@ -126,8 +126,12 @@ impl FetchPosition {
 
 impl FetchSessions {
     pub(crate) fn new(max: usize, seed: u64) -> Self {
-        let (sessions, of_followers) = (BTreeMap::new(), BTreeSet::new());
-        Self { sessions, of_followers, max, rng: ChaCha8Rng::seed_from_u64(seed) }
+        Self {
+            sessions: BTreeMap::new(),
+            of_followers: BTreeSet::new(),
+            max,
+            rng: ChaCha8Rng::seed_from_u64(seed),
+        }
     }
 
     pub(super) fn remove(&mut self, id: i32) {
@@ -153,8 +157,8 @@ impl FetchSessions {
             0 => {
                 self.remove(request.session_id);
                 let partitions = asked(request);
-                let (may_wait, session_id) =
-                    (!partitions.is_empty(), self.open(request, &partitions, by_id, now));
+                let may_wait = !partitions.is_empty();
+                let session_id = self.open(request, &partitions, by_id, now);
                 Ok(Plan { partitions, may_wait, session_id, incremental: false })
             }
             epoch => self.update(request, epoch, by_id, now),
@@ -163,14 +167,17 @@ impl FetchSessions {
 
     /// Returns the partitions that an incremental request will read without naming them.
     pub(crate) fn implied_partitions(&self, request: &FetchRequest) -> BTreeSet<Asked> {
-        let Some(session) = self.sessions.get(&request.session_id).filter(|_| request.session_epoch > 0)
-        else {
+        let is_incremental = request.session_epoch > 0;
+        if !is_incremental {
             return BTreeSet::new();
-        };
+        }
+        let Some(session) = self.sessions.get(&request.session_id) else { return BTreeSet::new() };
+
         let mut implied = match session.follower {
             Some(_) => session.due.clone(),
             None => session.partitions.keys().cloned().collect(),
         };
+
         let named = asked(request).into_iter().map(|(topic, partition)| (topic, partition.index));
         let forgotten =
             request.forgotten.iter().flat_map(|t| t.partitions.iter().map(|p| (t.topic.clone(), *p)));
@@ -187,10 +194,11 @@ impl FetchSessions {
         by_id: bool,
         now: Mono,
     ) -> i32 {
-        let follower = request.replica.filter(|_| by_id).map(|replica| replica.id);
+        let follower = if by_id { request.replica.map(|replica| replica.id) } else { None };
         if !self.make_room(partitions.len(), follower.is_some(), now) {
             return 0;
         }
+
         let id = loop {
             let id = (self.rng.next_u32() >> 1) as i32;
             if id != 0 && !self.sessions.contains_key(&id) {
@@ -207,9 +215,10 @@ impl FetchSessions {
             next_turn: 0,
             rotation: None,
         };
-        partitions
-            .iter()
-            .for_each(|(topic, partition)| session.ask((topic.clone(), partition.index), *partition));
+        for (topic, partition) in partitions {
+            session.ask((topic.clone(), partition.index), *partition);
+        }
+
         if follower.is_some() {
             self.of_followers.insert(id);
         }
@@ -256,6 +265,7 @@ impl FetchSessions {
         if by_id != session.by_id {
             return Err(ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR);
         }
+
         session.next_epoch = if epoch == i32::MAX { 1 } else { epoch + 1 };
         session.last_used = now;
         for topic in &request.forgotten {
@@ -265,9 +275,10 @@ impl FetchSessions {
                 session.due.remove(&key);
             }
         }
-        asked(request)
-            .into_iter()
-            .for_each(|(topic, partition)| session.ask((topic, partition.index), partition));
+        for (topic, partition) in asked(request) {
+            session.ask((topic, partition.index), partition);
+        }
+
         let may_wait = !session.partitions.is_empty();
         if !may_wait && session.follower.is_none() {
             self.remove(id);

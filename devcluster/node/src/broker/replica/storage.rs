@@ -34,9 +34,11 @@ impl ReplicaDriver<'_> {
 
     fn find_log(&mut self, key: PartitionKey, topic: &str) -> Result<Option<LogLocation>, LogError> {
         let name = layout::partition_dir(topic, key.partition);
-        let (mut found, mut is_stray) = (None, false);
         let candidates = self.env.log_dirs.candidates(&name);
         let is_new = candidates.is_empty();
+
+        let mut found = None;
+        let mut is_stray = false;
         for dir in candidates {
             match partition_metadata::read(&*self.env.disk, &dir)? {
                 None => {}
@@ -49,6 +51,7 @@ impl ReplicaDriver<'_> {
                 }
             }
         }
+
         if found.is_none() {
             let partition =
                 self.quorum.image().topic(key.topic).and_then(|t| t.partitions.get(&key.partition));

@@ -74,7 +74,9 @@ impl ReplicationThrottle {
         partition: &Partition,
         follower: NodeId,
     ) -> Option<&mut Meter> {
-        self.meter_of(view, partition).filter(|_| !partition.assignment.isr.contains(&follower))
+        let meter = self.meter_of(view, partition)?;
+        let is_in_sync = partition.assignment.isr.contains(&follower);
+        if is_in_sync { None } else { Some(meter) }
     }
 
     /// Returns the number of bytes that a follower may get now, or `None` if there is no limit.

@@ -16,19 +16,20 @@ impl ReplicaDriver<'_> {
     /// producers and cached batches.
     pub(crate) fn tick_replicas(&mut self) {
         let now = self.env.now;
-        let shrink = due(&mut self.replicas.next_shrink, self.env.settings.replica_lag_max / 2, now);
-        let marks = due(
+        let is_shrink_due = due(&mut self.replicas.next_shrink, self.env.settings.replica_lag_max / 2, now);
+        let are_high_watermarks_due = due(
             &mut self.replicas.next_high_watermarks,
             self.env.settings.high_watermark_checkpoint_interval,
             now,
         );
-        let points =
+        let are_recovery_points_due =
             due(&mut self.replicas.next_recovery_points, self.env.settings.recovery_checkpoint_interval, now);
-        let starts =
+        let are_log_starts_due =
             due(&mut self.replicas.next_log_starts, self.env.settings.log_start_checkpoint_interval, now);
-        let flush = self.replicas.next_flush <= now.mono;
-        let retention =
+        let is_flush_due = self.replicas.next_flush <= now.mono;
+        let is_retention_due =
             due(&mut self.replicas.next_retention, self.env.settings.retention_check_interval, now);
+
         let interval = self.env.settings.producer_expiration_check_interval;
         if due(&mut self.replicas.next_producer_expiration, interval, now) {
             self.replicas.expire_producers(now);
@@ -36,24 +37,26 @@ impl ReplicaDriver<'_> {
         if due(&mut self.replicas.next_tail_expiration, TAIL_EXPIRATION_INTERVAL, now) {
             self.replicas.tail.expire();
         }
-        if shrink {
+
+        if is_shrink_due {
             self.shrink_isrs();
         }
-        if marks {
+        if are_high_watermarks_due {
             self.checkpoint_high_watermarks();
         }
-        if points {
+        if are_recovery_points_due {
             self.flush_rolled();
             self.checkpoint_recovery_points();
-        } else if starts {
+        } else if are_log_starts_due {
             self.checkpoint_log_starts();
         }
-        if flush {
+        if is_flush_due {
             self.flush_aged();
         }
-        if retention {
+        if is_retention_due {
             self.apply_retention();
         }
+
         self.tick_cleaner();
         self.tick_moves();
         self.delete_due_files();
@@ -98,7 +101,8 @@ impl ReplicaDriver<'_> {
 
     fn apply_retention(&mut self) {
         let now = self.env.now;
-        let (mut failed, mut shortened) = (None, Vec::new());
+        let mut failed = None;
+        let mut shortened = Vec::new();
         let Replicas { index, partitions, touched, .. } = self.replicas;
         for key in &index.written {
             let Some(partition) = partitions.get_mut(key) else { continue };
@@ -112,7 +116,10 @@ impl ReplicaDriver<'_> {
                 Err(error) => failed = Some(error),
             }
         }
-        shortened.into_iter().for_each(|key| self.schedule_reap(key));
+
+        for key in shortened {
+            self.schedule_reap(key);
+        }
         if let Some(error) = failed {
             self.storage_failed(&error, "delete old segments");
         }

@@ -127,10 +127,12 @@ impl AppendWaits {
                 }
                 _ => ErrorCode::NOT_LEADER_OR_FOLLOWER,
             };
+
             let wait = entry.remove();
             self.deadlines.remove(&(wait.deadline, key, end, number));
             decided.push((wait.owner, code));
         }
+
         if waits.is_empty() {
             self.waits.remove(&key);
         }
