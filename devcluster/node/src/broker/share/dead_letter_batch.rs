@@ -33,7 +33,8 @@ impl Originals {
 
     /// Reads records from the log until there are `max_bytes`. Records that cannot be read are omitted.
     pub(super) fn read(log: &Log, from: Offset, end: Offset, max_bytes: usize) -> Self {
-        let (mut originals, mut size) = (Self::none(from.max(log.start_offset())), 0);
+        let mut originals = Self::none(from.max(log.start_offset()));
+        let mut size = 0;
         while originals.end < end && size < max_bytes {
             let batch = log.read(originals.end, 1, true, log.end_offset()).ok();
             let Some(batch) = batch.as_ref().and_then(|bytes| Batch::parse(bytes).ok()) else {
@@ -48,8 +49,11 @@ impl Originals {
     /// Adds the records of a batch. Returns their size.
     fn add(&mut self, batch: &Batch<'_>, end: Offset) -> usize {
         let from = self.end;
-        let payload = batch.payload(Limit::default()).ok().filter(|_| !batch.header.attributes.is_control());
-        let Some(payload) = payload else { return 0 };
+        if batch.header.attributes.is_control() {
+            return 0;
+        }
+        let Ok(payload) = batch.payload(Limit::default()) else { return 0 };
+
         let wanted = payload.records().filter_map(Result::ok);
         let mut size = 0;
         for record in wanted.filter(|record| record.offset >= from && record.offset < end) {
@@ -87,15 +91,19 @@ impl DeadLetterSource<'_> {
             let headers = self.headers(at);
             let headers: Vec<Header<'_>> =
                 headers.iter().map(|(key, value)| (*key, Some(value.as_bytes()))).collect();
-            let empty = OVERHEAD_BYTES + headers.iter().map(header_size).sum::<usize>();
+            let size_without_record = OVERHEAD_BYTES + headers.iter().map(header_size).sum::<usize>();
+
             let (mut key, mut value) = match originals.records.get(&at) {
                 Some((key, value)) => (key.as_deref(), value.as_deref()),
                 None => (None, None),
             };
-            let mut size = empty + key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len);
+            let mut size = size_without_record + key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len);
             if size > max_bytes {
-                (key, value, size) = (None, None, empty);
+                key = None;
+                value = None;
+                size = size_without_record;
             }
+
             if !batch.is_empty() && batch.size() + size > max_bytes {
                 break;
             }

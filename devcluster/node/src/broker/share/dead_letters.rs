@@ -56,9 +56,15 @@ impl DeadLetterCopies {
 
     /// Adds dead letters of a share partition, which are sent in this turn.
     pub(super) fn add(&mut self, key: &ShareKey, share_partition: u64, letters: DeadLetters, now: Mono) {
-        let (next, sent) = (letters.first, letters.first);
-        let (key, give_up_at, backoff) = (key.clone(), now + MAX_WAIT, FIRST_BACKOFF);
-        let copying = Copying { key, share_partition, letters, next, sent, give_up_at, backoff };
+        let copying = Copying {
+            key: key.clone(),
+            share_partition,
+            next: letters.first,
+            sent: letters.first,
+            letters,
+            give_up_at: now + MAX_WAIT,
+            backoff: FIRST_BACKOFF,
+        };
         self.copies.insert(self.next, copying);
         self.due.insert((now, self.next));
         self.next += 1;
@@ -102,15 +108,18 @@ impl ShareDriver<'_> {
             let reason = self.create_dead_letter_topic(&group);
             return Err(NotSent::Yet(reason.unwrap_or_else(|| "the topic does not exist yet".to_owned())));
         }
+
         let (leader, request, sent) = self.dead_letter_request(copying)?;
         if let Some(copying) = self.shares.dead_letters.copies.get_mut(&number) {
             copying.sent = sent;
         }
-        let (purpose, tag) = (Purpose::DeadLetters(leader), CallTag::DeadLetters { copy: number });
-        match self.env.call_broker(self.quorum, purpose, tag, RequestKind::Produce(request)) {
-            true => Ok(()),
-            false => Err(NotSent::Yet(format!("broker {leader} is not available"))),
+
+        let purpose = Purpose::DeadLetters(leader);
+        let tag = CallTag::DeadLetters { copy: number };
+        if !self.env.call_broker(self.quorum, purpose, tag, RequestKind::Produce(request)) {
+            return Err(NotSent::Yet(format!("broker {leader} is not available")));
         }
+        Ok(())
     }
 
     /// Returns the leader of the partition for dead letters, a request with the next of them, and the offset after it.
@@ -125,10 +134,11 @@ impl ShareDriver<'_> {
         let max_bytes = self.view().configs().topic_i64(&topic.name, "max.message.bytes");
         let max_bytes = usize::try_from(max_bytes).unwrap_or(0);
 
-        let replica = self.replicas.get(key.partition);
-        let originals = match replica.filter(|_| self.view().copies_whole_records(&key.group)) {
-            Some(replica) => Originals::read(&replica.log, *next, letters.end, max_bytes),
-            None => Originals::none(letters.end),
+        let originals = match self.replicas.get(key.partition) {
+            Some(replica) if self.view().copies_whole_records(&key.group) => {
+                Originals::read(&replica.log, *next, letters.end, max_bytes)
+            }
+            _ => Originals::none(letters.end),
         };
         let source = self.quorum.image().topic(key.partition.topic);
         let source = DeadLetterSource {
@@ -138,6 +148,7 @@ impl ShareDriver<'_> {
             letters,
         };
         let (batch, end) = source.batch(*next, &originals, max_bytes, self.env.now.wall_ms);
+
         let partition = PartitionProduceData::default().with_index(index.0).with_records(Some(batch));
         let data = TopicProduceData::default()
             .with_name(StrBytes::from_string(topic.name.to_string()).into())
@@ -199,7 +210,9 @@ impl ShareDriver<'_> {
         if let Err(reason) = result {
             let topic = self.quorum.image().topic(key.partition.topic);
             let topic = topic.map_or_else(String::new, |topic| topic.name.to_string());
-            let (group, partition, last) = (&key.group, key.partition.partition, letters.end - 1);
+            let group = &key.group;
+            let partition = key.partition.partition;
+            let last = letters.end - 1;
             let what =
                 format!("share group {group:?} archives offsets {next} to {last} of {topic}-{partition}");
             self.env.log(Level::Warn, format!("{what} without a copy in its dead-letter topic: {reason}"));

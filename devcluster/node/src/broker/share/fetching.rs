@@ -38,9 +38,10 @@ impl ShareDriver<'_> {
         wait: &ShareFetchWait,
         is_late: bool,
     ) -> Option<Vec<FetchedPartition>> {
-        let denied =
-            |&(key, code)| FetchedPartition { key, code, records: Bytes::new(), acquired: Vec::new() };
-        let mut fetched: Vec<_> = wait.denied.iter().map(denied).collect();
+        let without_records =
+            |key, code| FetchedPartition { key, code, records: Bytes::new(), acquired: Vec::new() };
+        let mut fetched: Vec<_> = wait.denied.iter().map(|&(key, code)| without_records(key, code)).collect();
+
         let mut readable = Vec::new();
         let max_bytes = wait.max_bytes / wait.partitions.len().max(1);
         for partition in &wait.partitions {
@@ -48,16 +49,15 @@ impl ShareDriver<'_> {
             match self.read_for_group(&key, max_bytes) {
                 Ok(Some(read)) => readable.push((key, read)),
                 Ok(None) => {}
-                Err(code) => {
-                    let (key, records, acquired) = (*partition, Bytes::new(), Vec::new());
-                    fetched.push(FetchedPartition { key, code, records, acquired });
-                }
+                Err(code) => fetched.push(without_records(*partition, code)),
             }
         }
+
         let size: usize = readable.iter().map(|(_, read)| read.bytes.len()).sum();
         if fetched.is_empty() && !is_late && size < wait.min_bytes.max(1) {
             return None;
         }
+
         let mut left = wait.acquire.max_records;
         for (key, read) in readable {
             if left <= 0 {
@@ -67,27 +67,24 @@ impl ShareDriver<'_> {
             match self.acquire_for_member(&key, &request, read, max_bytes) {
                 Ok((records, acquired)) if !acquired.is_empty() => {
                     left -= acquired.iter().map(|range| range.end.0 - range.first.0).sum::<i64>();
-                    let (key, code) = (key.partition, ErrorCode::NONE);
-                    fetched.push(FetchedPartition { key, code, records, acquired });
+                    fetched.push(FetchedPartition {
+                        key: key.partition,
+                        code: ErrorCode::NONE,
+                        records,
+                        acquired,
+                    });
                 }
                 Ok(_) => {}
-                Err(code) => {
-                    let (key, records, acquired) = (key.partition, Bytes::new(), Vec::new());
-                    fetched.push(FetchedPartition { key, code, records, acquired });
-                }
+                Err(code) => fetched.push(without_records(key.partition, code)),
             }
         }
+
         if fetched.is_empty() && !is_late {
             return None;
         }
         for key in &wait.added {
             if fetched.iter().all(|other| other.key != *key) {
-                fetched.push(FetchedPartition {
-                    key: *key,
-                    code: ErrorCode::NONE,
-                    records: Bytes::new(),
-                    acquired: Vec::new(),
-                });
+                fetched.push(without_records(*key, ErrorCode::NONE));
             }
         }
         Some(fetched)
@@ -113,14 +110,12 @@ impl ShareDriver<'_> {
             if partition.has_unsaved_changes() {
                 self.shares.partitions.touch(key);
             }
+
             if let (Some(first), Some(last)) = (acquired.first(), acquired.last()) {
-                let (first, end) = (first.first, last.end);
-                return Ok((
-                    batches_between(&bytes, |header| {
-                        header.next_offset() > first && header.base_offset < end
-                    }),
-                    acquired,
-                ));
+                let records = batches_between(&bytes, |header| {
+                    header.next_offset() > first.first && header.base_offset < last.end
+                });
+                return Ok((records, acquired));
             }
             if is_stuck {
                 break;
@@ -141,6 +136,7 @@ impl ShareDriver<'_> {
         if !self.load_share_partition(key)? {
             return Ok(None);
         }
+
         let config = self.view().share_config(&key.group);
         let reads_committed = self.view().share_reads_committed(&key.group);
         let Some(replica) = self.replicas.get(key.partition) else { return Ok(None) };
@@ -151,15 +147,16 @@ impl ShareDriver<'_> {
         if !partition.can_acquire(&config) || from >= below {
             return Ok(None);
         }
+
         let span = Span { from, below, max_bytes, at_least_one: true };
         let records = replica.log.slice(span, usize::MAX).ok().and_then(|piece| piece.into_bytes().ok());
         let bytes = records.ok_or(ErrorCode::KAFKA_STORAGE_ERROR)?;
-        let aborted = match reads_committed {
-            true => {
-                replica.log.aborted_transactions(from, below).map_err(|_| ErrorCode::KAFKA_STORAGE_ERROR)?
-            }
-            false => Vec::new(),
+        let aborted = if reads_committed {
+            replica.log.aborted_transactions(from, below).map_err(|_| ErrorCode::KAFKA_STORAGE_ERROR)?
+        } else {
+            Vec::new()
         };
+
         let headers = Batches::new(&bytes).filter_map(Result::ok).map(|batch| batch.header);
         let batches: Vec<FetchedBatch> = headers.map(|header| fetched_batch(&header, &aborted)).collect();
         Ok(Some(Read { bytes, batches }).filter(|read| !read.batches.is_empty()))

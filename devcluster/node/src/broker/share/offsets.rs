@@ -99,12 +99,14 @@ impl ShareDriver<'_> {
                 results: ShareStateResults::new(),
             });
         }
+
         let requests: Vec<_> = groups.iter().map(GroupOffsets::summary_requests).collect();
         let wait = ShareOffsetsWait { groups, ends: BTreeMap::new(), open: requests.len() };
         self.shares.offsets_waits.insert(token, wait);
         if requests.is_empty() {
             return self.describe_share_offsets(token);
         }
+
         for (position, requests) in requests.into_iter().enumerate() {
             let read = move |shares: &mut ShareDriver<'_>, results| {
                 shares.share_offsets_read(token, position, results)

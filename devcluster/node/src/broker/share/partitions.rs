@@ -211,9 +211,11 @@ impl ShareDriver<'_> {
 
     fn save_share_partition(&mut self, key: &ShareKey) {
         let Some(led) = self.shares.partitions.partitions.get_mut(key) else { return };
-        let (number, leader_epoch) = (led.number, led.epoch.0);
+        let number = led.number;
+        let leader_epoch = led.epoch.0;
         let Stage::Open { state_epoch, partition } = &mut led.stage else { return };
         let Some(write) = partition.next_write() else { return };
+
         let action = ShareStateAction::Write {
             state_epoch: *state_epoch,
             leader_epoch,

@@ -63,17 +63,20 @@ impl ShareSessions {
             if change.epoch == ENDS {
                 return Ok(Vec::new());
             }
+
             for key in change.added {
                 if !session.partitions.contains(&key) {
                     session.partitions.push(key);
                 }
             }
             session.partitions.retain(|key| !change.forgotten.contains(key));
+
             let mut partitions = session.partitions.clone();
             let turn = usize::try_from(change.epoch).unwrap_or(0) % partitions.len().max(1);
             partitions.rotate_left(turn);
             return Ok(partitions);
         }
+
         if change.has_acknowledgements {
             return Err(ErrorCode::INVALID_REQUEST);
         }
@@ -81,6 +84,7 @@ impl ShareSessions {
         if self.sessions.len() >= max_sessions {
             return Err(ErrorCode::SHARE_SESSION_LIMIT_REACHED);
         }
+
         let partitions = change.added;
         let session = Session { conn, next_epoch: 1, partitions: partitions.clone() };
         self.sessions.insert(member.clone(), session);

@@ -20,6 +20,7 @@ use kr_wire::share_records::StateBatch;
 /// The message that asks another broker about one share partition.
 pub(crate) fn request(request: ShareStateRequest) -> RequestKind {
     let ShareStateRequest { key, action } = request;
+
     /// A request with one partition in one topic.
     macro_rules! request {
         ($request:ident, $module:ident::$topic:ident, $data:expr) => {{
@@ -29,6 +30,7 @@ pub(crate) fn request(request: ShareStateRequest) -> RequestKind {
             m::$request::default().with_group_id(group).with_topics(vec![topic]).into()
         }};
     }
+
     match action {
         ShareStateAction::Initialize { state_epoch, start_offset } => request!(
             InitializeShareGroupStateRequest,
@@ -93,12 +95,14 @@ pub(crate) fn result(response: ResponseKind) -> ShareStateResult {
             partition
         }};
     }
+
     macro_rules! done {
         ($response:ident) => {{
             partition!($response);
             ShareStateResponse::Done
         }};
     }
+
     Ok(match response {
         ResponseKind::InitializeShareGroupState(response) => done!(response),
         ResponseKind::WriteShareGroupState(response) => done!(response),

@@ -48,17 +48,22 @@ pub(crate) fn split(request: RequestKind) -> Option<(ShareStateApi, Vec<ShareSta
             let group = $request.group_id.to_string();
             let lacks_partitions = $request.topics.iter().any(|topic| topic.partitions.is_empty());
             let is_incomplete = group.is_empty() || lacks_partitions;
+
             let mut requests = Vec::new();
-            for topic in $request.topics.into_iter().filter(|_| !is_incomplete) {
-                for data in topic.partitions {
-                    let (group_id, topic_id) = (group.clone(), TopicId(topic.topic_id));
-                    let key = SharePartitionKey { group_id, topic_id, partition: data.partition.into() };
-                    requests.push(ShareStateRequest { key, action: $action(data) });
+            if !is_incomplete {
+                for topic in $request.topics {
+                    let topic_id = TopicId(topic.topic_id);
+                    for data in topic.partitions {
+                        let group_id = group.clone();
+                        let key = SharePartitionKey { group_id, topic_id, partition: data.partition.into() };
+                        requests.push(ShareStateRequest { key, action: $action(data) });
+                    }
                 }
             }
             requests
         }};
     }
+
     Some(match request {
         RequestKind::InitializeShareGroupState(r) => {
             let action = |data: initialize_request::PartitionData| ShareStateAction::Initialize {
@@ -120,12 +125,14 @@ pub(crate) fn join(api: ShareStateApi, parts: Vec<(SharePartitionKey, ShareState
                     None => topics.push((key.topic_id.0, vec![partition])),
                 }
             }
+
             let topic =
                 |(id, partitions)| $module::$topic::default().with_topic_id(id).with_partitions(partitions);
             let results = topics.into_iter().map(topic).collect();
             m::$response::default().with_results(results).into()
         }};
     }
+
     match api {
         ShareStateApi::Initialize => response!(
             InitializeShareGroupStateResponse,
