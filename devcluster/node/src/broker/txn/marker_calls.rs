@@ -48,8 +48,11 @@ impl TxnDriver<'_> {
                 None => decided.push((at.clone(), Ok(()))),
             }
         }
-        let (id, producer) = (&markers.transactional_id, markers.producer);
+
+        let id = &markers.transactional_id;
+        let producer = markers.producer;
         self.markers_decided(coordinator, id, producer, decided);
+
         for (leader, partitions) in by_leader {
             let request = request(markers, &partitions, coordinator.epoch);
             let calls = &mut self.transactions.marker_calls;
@@ -57,7 +60,9 @@ impl TxnDriver<'_> {
             calls.next += 1;
             let transactional_id = id.clone();
             calls.calls.insert(call, MarkerCall { coordinator, transactional_id, producer, partitions });
-            let (purpose, tag) = (Purpose::Markers(leader), CallTag::TxnMarkers { call });
+
+            let purpose = Purpose::Markers(leader);
+            let tag = CallTag::TxnMarkers { call };
             if !self.env.call_broker(self.quorum, purpose, tag, RequestKind::WriteTxnMarkers(request)) {
                 self.markers_answered(call, None);
             }

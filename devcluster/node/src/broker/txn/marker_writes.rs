@@ -40,7 +40,9 @@ impl TxnDriver<'_> {
     /// Appends the markers of a request.
     pub(crate) fn write_markers(&mut self, token: Token, request: &WriteTxnMarkersRequest) -> Answer {
         let view = &self.quorum.view(self.env);
-        let (replicas, groups) = (&mut *self.replicas, &self.groups.coordinators);
+        let replicas = &mut *self.replicas;
+        let groups = &self.groups.coordinators;
+
         let mut response = WriteTxnMarkersResponse::default();
         let mut written = Vec::new();
         for (marker_at, marker) in request.markers.iter().enumerate() {
@@ -62,6 +64,7 @@ impl TxnDriver<'_> {
                         }
                         Err(code) => code,
                     };
+
                     let result = WritableTxnMarkerPartitionResult::default().with_partition_index(*index);
                     partitions.push(result.with_error_code(code.0));
                 }
@@ -71,9 +74,11 @@ impl TxnDriver<'_> {
             let result = WritableTxnMarkerResult::default().with_producer_id(marker.producer_id);
             response.markers.push(result.with_topics(topics));
         }
+
         if written.is_empty() {
             return Answer::now(ResponseKind::WriteTxnMarkers(response));
         }
+
         self.transactions.marker_waits.insert(token, MarkerWait { response, missing: written.len() });
         for (position, Appended { marker, epoch, end }) in written {
             let owner = Owner::Marker { token, position, marker };
@@ -129,18 +134,17 @@ fn write_marker(
     if ends_offsets && !groups.loaded().any(|(led, _)| led == Leadership { key, epoch }) {
         return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
     }
+
     let producer = ProducerId(marker.producer_id.0);
     let end_marker = EndTransactionMarker { coordinator_epoch: marker.coordinator_epoch };
     let commit = marker.transaction_result;
-    let record = match commit {
-        true => ControlRecord::Commit(end_marker),
-        false => ControlRecord::Abort(end_marker),
-    };
+    let record = if commit { ControlRecord::Commit(end_marker) } else { ControlRecord::Abort(end_marker) };
     let mut batch = BatchBuilder::new(Offset::ZERO)
         .producer(producer, marker.producer_epoch, None)
         .transactional()
         .control();
     record.push_to(&mut batch, view.now.wall_ms);
+
     let origin = Origin::Marker(marker.transaction_version.into());
     let end = replicas.append_own(key, epoch, &batch.build(), origin, view.now)?;
     if let Some(partition) = replicas.untouched(key) {

@@ -70,8 +70,13 @@ struct Block {
 impl Block {
     /// Reads a block from a response. Returns `None` if it has no ids.
     fn new(response: &AllocateProducerIdsResponse) -> Option<Self> {
-        let (start, len) = (response.producer_id_start.0, i64::from(response.producer_id_len));
-        let end = start.checked_add(len).filter(|_| start >= 0 && len > 0)?;
+        let start = response.producer_id_start.0;
+        let len = i64::from(response.producer_id_len);
+        if start < 0 || len <= 0 {
+            return None;
+        }
+
+        let end = start.checked_add(len)?;
         Some(Self { left: start..end, low: len - len * PREFETCH_PERCENT / 100 })
     }
 
@@ -202,6 +207,7 @@ impl TxnDriver<'_> {
         };
         let ids = &mut self.transactions.producer_ids;
         ids.answered(response, now);
+
         while let Some(token) =
             self.transactions.producer_ids.waiting.front().map(|(_, waiting)| waiting.token())
         {
@@ -214,6 +220,7 @@ impl TxnDriver<'_> {
             if ids.peek().is_none() {
                 break;
             }
+
             match ids.waiting.pop_front().map(|(_, waiting)| waiting) {
                 Some(Waiting::Idempotent(token)) => {
                     if let Some(id) = ids.take() {

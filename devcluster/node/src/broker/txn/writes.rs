@@ -226,26 +226,30 @@ impl TxnDriver<'_> {
                 partition.verified.begin(write.first_write(*key));
             }
         }
+
         let stale = stale(self.replicas, write.producer, partitions.values());
         let is_trusted = !verifies && write.client != TxnClient::Implicit;
         if is_trusted || stale.len() == partitions.len() {
             self.perform_write(id, &stale);
             return false;
         }
+
         let current = partitions.iter().filter(|(_, key)| !stale.contains_key(key)).map(|(at, _)| at);
         let request = request(write, current);
         let transactional_id = write.transactional_id.clone();
         let call = self.transactions.writes.next_call;
         self.transactions.writes.next_call += 1;
         queue.asked = Some(Question { call, since, partitions });
+
         let tag = CallTag::TxnPartitions { producer: id, call };
         let request = RequestKind::AddPartitionsToTxn(request);
         let coordinator = self.transaction_coordinator(&transactional_id);
-        if coordinator
-            .is_some_and(|node| self.env.call_broker(self.quorum, Purpose::Transactions(node), tag, request))
-        {
+        let is_sent = coordinator
+            .is_some_and(|node| self.env.call_broker(self.quorum, Purpose::Transactions(node), tag, request));
+        if is_sent {
             return true;
         }
+
         let asked = self.transactions.writes.queues.get_mut(&id).and_then(|queue| queue.asked.take());
         let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
         let refused: BTreeMap<_, _> = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
