@@ -166,7 +166,9 @@ impl LogDirs {
         let mut clean = None;
         for (index, dir) in self.online().iter().enumerate() {
             let found = clean_shutdown::take(disk, dir)?;
-            clean = if index == 0 { found } else { clean.filter(|_| found.is_some()) };
+            if index == 0 || found.is_none() {
+                clean = found;
+            }
         }
         Ok(clean)
     }

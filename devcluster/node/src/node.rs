@@ -102,6 +102,7 @@ impl Node {
         if self.env.has_stopped {
             return;
         }
+
         match event {
             Event::Accepted { conn, listener, local, remote } => {
                 let local = LocalEndpoint::new(&self.env.settings.listeners, listener, local);
@@ -137,6 +138,7 @@ impl Node {
             Event::Tick => self.continue_long_tasks(),
             Event::Shutdown => self.shut_down(),
         }
+
         self.settle();
         self.env.report_access();
     }
@@ -523,7 +525,9 @@ impl Node {
             self.raft_event(kr_raft::Event::RequestGone { id: kr_raft::RequestId(token.0) });
         }
         self.with_broker(|broker| broker.connection_closed(&closed));
-        if let Some(broker) = closed.peer.filter(|_| self.env.settings.hints) {
+        if self.env.settings.hints
+            && let Some(broker) = closed.peer
+        {
             self.with_controller(|controller| controller.broker_lost(broker));
         }
     }

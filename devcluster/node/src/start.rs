@@ -94,10 +94,12 @@ pub fn format(config: &NodeConfig, disk: &dyn Disk, directory: DirectoryId) -> R
             Err(error) => return Err(error),
         }
     }
+
     let dir = &config.log_dir;
     if let Some(meta) = MetaProperties::read(disk, dir)? {
         return check_identity(config, dir, &meta).map(|_| ());
     }
+
     let io = |action, path: PathBuf| move |source| LogError::Io { action, path, source };
     disk.create_dir(dir).map_err(io("create", dir.clone()))?;
     let path = dir.join(layout::BOOTSTRAP_CHECKPOINT);
@@ -109,6 +111,7 @@ pub fn format(config: &NodeConfig, disk: &dyn Disk, directory: DirectoryId) -> R
     write_first_snapshot(config, disk)?;
     let bytes = snapshot::write(&records, kr_wire::ids::LeaderEpoch(0), 0);
     disk.put(&path, &bytes, true).map_err(io("write", path.clone()))?;
+
     MetaProperties {
         version: 1,
         cluster_id: Some(config.cluster_id.clone()),
@@ -202,11 +205,13 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
     let disk: Arc<dyn Disk> = Arc::new(housekeeping.clone());
     let settings = Settings::read(&config)?;
     check_key_sets(&settings.listeners, &*disk).map_err(SettingsError::from)?;
+
     let meta = MetaProperties::read(&*disk, &config.log_dir)?
         .ok_or_else(|| StartError::NotFormatted(config.log_dir.clone()))?;
     let directory = check_identity(&config, &config.log_dir, &meta)?;
     let mut log_dirs = LogDirs::load(&config, &*disk, directory);
     let clean = log_dirs.take_clean(&*disk)?;
+
     let quorum = load_quorum(&config, &settings, &disk, directory, &mut rng, now)?;
     let controller = if config.roles.is_controller() {
         let records = read_bootstrap(&config, &*disk)?;
@@ -214,6 +219,7 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
     } else {
         None
     };
+
     let mut unreadable = Vec::new();
     let broker = config.roles.is_broker().then(|| {
         log_dirs.find_logs(&*disk);
@@ -228,6 +234,7 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
         };
         Broker::new(found, &settings, &mut rng, now)
     });
+
     Ok(Node::new(
         Env::new(config, settings, housekeeping, log_dirs, rng, now),
         quorum,
@@ -264,6 +271,7 @@ fn load_quorum(
         high_watermark: Offset::ZERO,
         now,
     })?;
+
     let store = QuorumStore::new(Arc::clone(disk), dir.clone());
     let snapshots = store.load_snapshots()?;
     let latest = snapshots.last().copied();
@@ -271,14 +279,16 @@ fn load_quorum(
     if start > Offset::ZERO && latest.is_none_or(|s| s.id.end < start) {
         return Err(StartError::NoSnapshot { path: dir, start });
     }
+
     if let Some(latest) = latest {
         let last_epoch = log.epochs().latest();
-        if last_epoch.is_none_or(|e| latest.id.epoch > e)
-            || last_epoch == Some(latest.id.epoch) && latest.id.end > log.end_offset()
-        {
+        let is_snapshot_ahead_of_log = last_epoch.is_none_or(|e| latest.id.epoch > e)
+            || last_epoch == Some(latest.id.epoch) && latest.id.end > log.end_offset();
+        if is_snapshot_ahead_of_log {
             log.truncate_fully_and_start_at(latest.id.end)?;
         }
     }
+
     let applied = latest.map_or(Offset::ZERO, |latest| latest.id.end);
     let (image, first_voters) = store.load_snapshot(latest.map(|latest| latest.id))?;
     let later_voters =
@@ -292,6 +302,7 @@ fn load_quorum(
         snapshots: snapshots.clone(),
         voters: first_voters.map(|voters| (applied, voters)).into_iter().chain(later_voters).collect(),
     };
+
     let raft = Raft::new(raft_config(config, settings, directory), stored, rng.next_u64(), now);
     let snapshots = Snapshots::new(&snapshots, now.mono);
     Ok(Quorum::new(raft, log, store, image, applied, snapshots, now))

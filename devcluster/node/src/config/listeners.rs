@@ -97,10 +97,12 @@ impl Listeners {
         if listed.is_empty() {
             listed.push(Address { name: BROKER_LISTENER.to_owned(), host: None, port: 0 });
         }
+
         let is_listed = |name: &str| name == controller_name || listed.iter().any(|own| own.name == name);
         if let Some(Address { name, .. }) = advertised.iter().find(|address| !is_listed(&address.name)) {
             return Err(ListenerError::of("advertised.listeners", format!("{name} is not in `listeners`")));
         }
+
         let mut brokers = Vec::new();
         for address in listed.iter().filter(|address| address.name != controller_name) {
             let name = &address.name;
@@ -114,12 +116,14 @@ impl Listeners {
                 ..ListenerConfig::read(properties, &[name], protocol.ok_or_else(unmapped)?)?
             });
         }
+
         let first =
             brokers.first().ok_or_else(|| ListenerError::of("listeners", "brokers need a listener"))?;
         let controller = match protocols.get(&controller_name) {
             Some(protocol) => ListenerConfig::read(properties, &[&controller_name], *protocol)?,
             None => ListenerConfig::read(properties, &[&controller_name, &first.name], first.protocol)?,
         };
+
         let has_authorizer = properties.get("authorizer.class.name").is_some_and(|c| !c.trim().is_empty());
         let is_open = |listener: &ListenerConfig| listener.protocol == SecurityProtocol::Plaintext;
         let has_quotas =
@@ -247,12 +251,14 @@ fn addresses(properties: &Properties, property: &str) -> Result<Vec<Address>, Li
 
 fn parse_address(text: &str) -> Option<Address> {
     let listener = Listener::parse(text)?;
-    let (name, host) = (listener.name, listener.bare_host());
+    let name = listener.name;
+    let host = listener.bare_host();
     let consists_of =
         |text: &str, signs: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c));
     if name.is_empty() || !consists_of(name, "_-") || !consists_of(host, "_-.:%") {
         return None;
     }
+
     let is_wildcard = host.is_empty() || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
     let host = (!is_wildcard).then(|| host.to_owned());
     Some(Address { name: name.to_ascii_uppercase(), host, port: listener.port })

@@ -146,14 +146,17 @@ impl SaslSettings {
     pub(super) fn read(properties: &ListenerProperties<'_>) -> Result<Self, ListenerError> {
         const ENABLED: &str = "sasl.enabled.mechanisms";
         const CHOICE: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER";
+
         let mut settings = Self {
             max_frame_bytes: properties.number("sasl.server.max.receive.size")? as usize,
             token_secret: properties.text("delegation.token.secret.key"),
             ..Self::default()
         };
+
         // Kafka's default is GSSAPI.
         let is_set = properties.prefixed(ENABLED).is_some() || properties.all.contains_key(ENABLED);
-        for name in list(properties.get(ENABLED).filter(|_| is_set).unwrap_or_default()) {
+        let enabled = if is_set { properties.get(ENABLED) } else { None };
+        for name in list(enabled.unwrap_or_default()) {
             let unsupported = || ListenerError::of(ENABLED, format!("{name} is not supported; use {CHOICE}"));
             let mechanism = Mechanism::named(name).ok_or_else(unsupported)?;
             let own = properties.of_mechanism(mechanism);
@@ -163,6 +166,7 @@ impl SaslSettings {
                     format!("cannot load {class}; leave out the property"),
                 ));
             }
+
             match mechanism {
                 Mechanism::Plain => settings.passwords = passwords(&own)?,
                 Mechanism::OauthBearer => settings.jwt = JwtRules::read(&own)?,
@@ -172,6 +176,7 @@ impl SaslSettings {
             let max_session = Some(max_session).filter(|time| !time.is_zero());
             settings.enabled.push(EnabledMechanism { mechanism, max_session });
         }
+
         if settings.enabled.is_empty() {
             return Err(properties.missing(ENABLED, CHOICE));
         }
@@ -225,6 +230,7 @@ impl JwtRules {
             }
             return Self::unsecured(properties);
         };
+
         let path = url.strip_prefix("file://").or_else(|| url.strip_prefix("file:"));
         let path = path.ok_or_else(|| ListenerError::of(JWKS, "download the keys and use a file: URL"))?;
         let expected = |claim: &str| {
@@ -237,6 +243,7 @@ impl JwtRules {
                 value => Ok(value),
             }
         };
+
         let skew = properties.number("sasl.oauthbearer.clock.skew.seconds")?;
         Ok(Self {
             jwks: Some(path.into()),

@@ -58,5 +58,8 @@ impl NodeConfig {
 }
 
 fn for_each(nodes: &BTreeSet<NodeId>, extra: Duration) -> ExtraTime {
-    nodes.iter().filter(|_| !extra.is_zero()).map(|id| (*id, extra)).collect()
+    if extra.is_zero() {
+        return ExtraTime::default();
+    }
+    nodes.iter().map(|id| (*id, extra)).collect()
 }

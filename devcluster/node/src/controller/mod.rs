@@ -165,10 +165,13 @@ impl ControllerDriver<'_> {
     ) -> Outcome<ResponseKind> {
         let mut call = self.controller_call(ctx.version);
         let view = &self.quorum.view(self.env);
-        let (machine, quotas, now) = (&mut self.controller.machine, view.quotas, call.now.mono);
+        let machine = &mut self.controller.machine;
+        let quotas = view.quotas;
+        let now = call.now.mono;
         let Some(quota) = MutationQuota::of(quotas, ctx, charge) else {
             return decide(machine, request, call, (view, ctx));
         };
+
         call.budget = quota.budget(quotas, now);
         let mut outcome = decide(machine, request, call, (view, ctx));
         quota.charge(quotas, machine.image(), &mut outcome, now);
@@ -305,7 +308,8 @@ impl ControllerDriver<'_> {
     fn extend_waiting_sessions(&mut self) {
         for waiting in self.controller.waiting.iter().filter(|w| self.env.conns.is_waiting(w.token)) {
             if let RequestKind::BrokerHeartbeat(beat) = &waiting.request {
-                let (broker, epoch) = (NodeId(beat.broker_id.0), BrokerEpoch(beat.broker_epoch));
+                let broker = NodeId(beat.broker_id.0);
+                let epoch = BrokerEpoch(beat.broker_epoch);
                 self.controller.machine.broker_waits(broker, epoch, self.env.now);
             }
         }

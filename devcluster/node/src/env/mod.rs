@@ -103,14 +103,12 @@ impl Env {
         now: Now,
     ) -> Self {
         let properties = config.effective_properties();
+        let node_secret = if settings.listeners.is_secured { config.node_secret.clone() } else { None };
+
         Self {
             authorizer: Authorizer::new(&properties, settings.listeners.is_secured, &config.log_dir),
             properties,
-            links: Links::new(
-                config.node_id,
-                config.node_secret.clone().filter(|_| settings.listeners.is_secured),
-                config.link_patience(),
-            ),
+            links: Links::new(config.node_id, node_secret, config.link_patience()),
             quotas: Quotas::new(&settings),
             mutes: Mutes::default(),
             held: Held::default(),

@@ -25,16 +25,22 @@ const NO_HEADER: i16 = -1;
 impl Conns {
     /// Counts a frame instead of observing it, if possible. Returns true in this case.
     pub(crate) fn count_frame(&mut self, conn: ConnId, frame: &[u8]) -> bool {
-        let (ObservedDetail::Clients, Some(key)) = (self.observer.detail, frame.first_chunk()) else {
+        if !matches!(self.observer.detail, ObservedDetail::Clients) {
             return false;
-        };
+        }
+        let Some(key) = frame.first_chunk() else { return false };
         let key = i16::from_be_bytes(*key);
         let Some((state, observer)) = self.with_observer(conn).filter(|(state, _)| state.counter.covers(key))
         else {
             return false;
         };
+
         let counts = observer.counts(conn, &mut state.counter);
-        *(if key == ApiKey::Produce as i16 { &mut counts.produces } else { &mut counts.fetches }) += 1;
+        if key == ApiKey::Produce as i16 {
+            counts.produces += 1;
+        } else {
+            counts.fetches += 1;
+        }
         counts.request_bytes += frame.len() as u64;
         true
     }
@@ -93,6 +99,7 @@ impl Conns {
         if self.observer.detail < least || offered_secret(frame).is_some() {
             return;
         }
+
         // A SASL message without a header is never decoded, because a password could end up in the client id. One may
         // also follow a failed login.
         let is_raw = state.stage.expects_raw_message();
@@ -107,6 +114,7 @@ impl Conns {
                 )
             }
         };
+
         let introduction = introduced_software(&header, &request);
         let software = introduction.as_deref().or(state.software_name());
         let source = if is_node {
@@ -118,6 +126,7 @@ impl Conns {
         if state.sender.as_ref().is_none_or(|known| (known.0, &known.1) != (source, &header.client_id)) {
             state.sender = Some((source, header.client_id.clone()));
         }
+
         let least = match source {
             Source::Client => ObservedDetail::Clients,
             Source::Kr => ObservedDetail::Trace,
@@ -126,6 +135,7 @@ impl Conns {
         if observer.detail < least {
             return;
         }
+
         let served = ServedRequest {
             request,
             request_bytes: frame.len(),

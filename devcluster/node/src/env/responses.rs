@@ -59,6 +59,7 @@ impl Env {
             }
             origin => origin,
         };
+
         if let Some(fault) = &fault {
             (fault.late_errors)(&fault.errors, &mut response);
         }
@@ -70,6 +71,7 @@ impl Env {
         {
             return self.respond(outer, failed_envelope(ErrorCode::NOT_CONTROLLER));
         }
+
         let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
             Ok(frame) => frame,
             Err(error) => {
@@ -85,6 +87,7 @@ impl Env {
                 };
             }
         };
+
         match origin {
             Origin::Conn { conn, position } => {
                 let frame = frame.into_iter().map(Piece::from).collect();

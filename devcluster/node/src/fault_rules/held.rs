@@ -50,7 +50,9 @@ impl Held {
     /// Drops all further requests of a connection. Kafka also reads no request while it owes a response.
     pub(crate) fn drop_requests(&mut self, conn: ConnId, hit: Hit) {
         self.dropping.insert(conn, hit);
-        if let (FaultAction::Silence, Some(until)) = (hit.action, hit.until) {
+        if matches!(hit.action, FaultAction::Silence)
+            && let Some(until) = hit.until
+        {
             self.silence_ends.insert((until, conn));
         }
     }

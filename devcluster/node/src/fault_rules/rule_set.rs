@@ -155,7 +155,8 @@ impl FaultRules {
         now: Mono,
     ) -> Effects {
         let subjects = LazyCell::new(subjects);
-        let (mut effects, mut has_active) = (Effects::default(), false);
+        let mut effects = Effects::default();
+        let mut has_active = false;
         let mut list = self.lock();
         for entry in list.entries.iter_mut().filter(|entry| entry.state(now) == RuleState::Active) {
             has_active = true;
@@ -163,6 +164,7 @@ impl FaultRules {
                 entry.fire(errors, &subjects, &mut effects);
             }
         }
+
         // Stored under the lock, so that it cannot overwrite the value of a later `add`.
         self.shared.has_active.store(has_active, Ordering::Release);
         effects
@@ -211,7 +213,7 @@ impl RuleEntry {
 
     fn status(&self, now: Mono) -> RuleStatus {
         let state = self.state(now);
-        let until = self.until.filter(|_| state == RuleState::Active);
+        let until = if state == RuleState::Active { self.until } else { None };
         let ends_in_ms = until.map(|until| (until - now).as_millis() as u64);
         RuleStatus { id: self.id, rule: self.rule.clone(), hits: self.hits, state, ends_in_ms }
     }
@@ -223,6 +225,7 @@ impl RuleEntry {
         if selected.peek().is_none() {
             return;
         }
+
         let is_untouched = !effects.is_decided() && effects.errors.is_empty();
         let fires = match self.rule.action {
             FaultAction::Delay { .. } | FaultAction::Throttle { .. } => self.draw(),
@@ -247,6 +250,7 @@ impl RuleEntry {
                 _ => false,
             },
         };
+
         if fires {
             self.hits += 1;
             effects.hits.push(Hit { rule: self.id, action: self.rule.action, until: self.until });

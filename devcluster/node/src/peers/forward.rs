@@ -45,7 +45,7 @@ struct Forward {
 
 impl Forwards {
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        let retry = self.retry_at.filter(|_| !self.waiting.is_empty());
+        let retry = if self.waiting.is_empty() { None } else { self.retry_at };
         self.waiting.values().map(|f| f.deadline).chain(retry).min()
     }
 }
@@ -88,6 +88,7 @@ impl ForwardDriver<'_> {
             self.forwards.waiting.remove(&token);
             return;
         }
+
         let leader = self.quorum.leader().filter(|id| *id != self.env.config.node_id);
         let remote = leader.and_then(|leader| Some((leader, self.quorum.address(leader)?)));
         // No active controller is known, or this node is about to become it. A timer is needed, because no other event
@@ -95,13 +96,16 @@ impl ForwardDriver<'_> {
         if remote.is_none() && !self.is_active_controller {
             return self.retry_later();
         }
+
         let Some(forward) = self.forwards.waiting.get_mut(&token).filter(|f| !f.in_flight) else { return };
         forward.in_flight = true;
         let mut request = EnvelopeRequest::default();
         request.request_data = forward.whole.clone();
         request.request_principal = Some(forward.ctx.principal.encode());
         request.client_host_address = address_bytes(forward.ctx.client);
-        let (tag, request) = (CallTag::Forward { token }, RequestKind::Envelope(request));
+        let request = RequestKind::Envelope(request);
+
+        let tag = CallTag::Forward { token };
         let Some((leader, (host, port))) = remote else {
             return self.env.call_self(Listener::Controller, tag, request);
         };

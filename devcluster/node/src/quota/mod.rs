@@ -73,11 +73,14 @@ impl Quotas {
         if self.entities.is_empty() || ctx.is_node() {
             return None;
         }
-        let (user, client_id) = (ctx.principal.name(), ctx.client_id.as_str());
+
+        let user = ctx.principal.name();
+        let client_id = ctx.client_id.as_str();
         // As in Kafka, even the default quota for client ids does not apply to a client without one.
         let named = Some(client_id).filter(|id| !id.is_empty());
         let subject = QuotaSubject { user: Some(user), client_id: named, ip: None };
         let (entity, value) = client_quota(&self.entities, subject, kind.key())?;
+
         let part = |kind: &str, name: &str| entity.0.contains_key(kind).then(|| name.to_owned());
         let key = MeterKey { kind, user: part("user", user), client_id: part("client-id", client_id) };
         let rate = match kind {
