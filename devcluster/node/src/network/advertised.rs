@@ -79,9 +79,10 @@ pub(crate) fn host(advertised: &str, local: IpAddr) -> StrBytes {
 /// Returns a broker with the address for a client that connected to `local`. Returns `None` if it does not have that
 /// listener.
 pub(crate) fn broker(broker: &Broker, local: &LocalEndpoint) -> Option<Advertised> {
-    let for_nodes = broker.endpoint(NODES_LISTENER).filter(|_| local.is_node);
+    let for_nodes = if local.is_node { broker.endpoint(NODES_LISTENER) } else { None };
     let own = for_nodes.or_else(|| broker.endpoint(&local.listener))?;
     let endpoint = local.remote_listener.as_ref().and_then(|name| broker.endpoint(name)).unwrap_or(own);
+
     Some(Advertised {
         id: broker.id,
         host: if local.has_fixed_host {

@@ -119,18 +119,16 @@ impl Conns {
         local: LocalEndpoint,
         remote: SocketAddr,
     ) {
-        let (stage, local) = (Stage::first(local.protocol), Arc::new(local));
-        let (software, peer, answers) = (None, None, VecDeque::new());
-        let principal = Arc::new(Principal::anonymous());
+        let stage = Stage::first(local.protocol);
         let state = Conn {
             listener,
-            local,
+            local: Arc::new(local),
             remote,
-            principal,
+            principal: Arc::new(Principal::anonymous()),
             stage,
-            software,
-            peer,
-            answers,
+            software: None,
+            peer: None,
+            answers: VecDeque::new(),
             first_position: 0,
             closes_at: None,
             counter: Counter::default(),

@@ -236,11 +236,13 @@ impl Links {
                 })
             }
         };
+
         if link.stage != Stage::Up {
             let dial_deadline = now.mono + call.timeout.min(CONNECT_TIMEOUT);
             link.waiting.push_back((call, dial_deadline));
             return None;
         }
+
         let tag = call.tag;
         match link.send(self.node_id, call, deadline, out) {
             Ok(()) => None,

@@ -137,13 +137,16 @@ fn check_claims(claims: &Value, rules: &JwtRules, now_ms: i64) -> Result<Identit
             seconds.as_f64().map(|seconds| Some((seconds * 1000.0) as i64)).ok_or_else(|| missing(claim))
         }
     };
+
     let user = claims[&rules.subject_claim].as_str().filter(|user| !user.trim().is_empty());
     let user = user.ok_or_else(|| missing(&rules.subject_claim))?;
     let rejected = |reason: &str| Err(format!("the token of user {} {reason}", quoted(user)));
+
     let expires_ms = time_ms("exp")?.ok_or_else(|| missing("exp"))?;
     if expires_ms <= now_ms.saturating_sub(rules.clock_skew_ms) {
         return rejected("has expired");
     }
+
     // As in Kafka, a signed token needs a time of issue, and that of an unsecured token must have passed.
     let start_ms = match (time_ms("iat")?, &rules.jwks) {
         (None, Some(_)) => return Err(missing("iat")),
@@ -153,6 +156,7 @@ fn check_claims(claims: &Value, rules: &JwtRules, now_ms: i64) -> Result<Identit
     if start_ms.is_some_and(|start_ms| start_ms > now_ms.saturating_add(rules.clock_skew_ms)) {
         return rejected("is not valid yet");
     }
+
     if let Some(issuer) = rules.issuer.as_ref().filter(|issuer| claims["iss"] != **issuer) {
         let found = quoted(claims["iss"].as_str().unwrap_or_default());
         return rejected(&format!("has the issuer {found}, not {issuer:?}"));
@@ -162,6 +166,7 @@ fn check_claims(claims: &Value, rules: &JwtRules, now_ms: i64) -> Result<Identit
         let found = quoted(&texts(&claims["aud"]).collect::<Vec<_>>().join(","));
         return rejected(&format!("has the audience {found}, not {:?}", rules.audiences.join(",")));
     }
+
     Ok(Identity { principal: Principal::user(user), expires_ms: Some(expires_ms) })
 }
 

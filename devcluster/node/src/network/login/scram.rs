@@ -40,16 +40,21 @@ struct ClientFirst<'a> {
 
 impl<'a> ClientFirst<'a> {
     fn parse(message: &'a str) -> Option<Self> {
-        let (authorization_id, bare) =
-            split_gs2_header(message).filter(|_| message.len() <= MAX_FIRST_BYTES)?;
+        if message.len() > MAX_FIRST_BYTES {
+            return None;
+        }
+
+        let (authorization_id, bare) = split_gs2_header(message)?;
         let mut attributes = bare.split(',');
         let user = decode_name(attributes.next()?.strip_prefix("n=")?)?;
         let nonce = attributes.next()?.strip_prefix("r=")?;
+
         let mut is_token = false;
         for extension in attributes {
             let (name, value) = extension.split_once('=')?;
             is_token |= name == "tokenauth" && value.eq_ignore_ascii_case("true");
         }
+
         let is_printable = !nonce.is_empty() && nonce.bytes().all(|byte| byte.is_ascii_graphic());
         is_printable.then_some(Self { authorization_id, user, nonce, is_token, bare })
     }
@@ -115,11 +120,14 @@ pub(super) fn verify(challenge: ScramChallenge, message: &str) -> Result<Step, R
     let proof = STANDARD.decode(proof).map_err(|_| invalid())?;
     let mut attributes = without_proof.split(',');
     let mut next = |name: &str| attributes.next().and_then(|attribute| attribute.strip_prefix(name));
-    let (binding, nonce) = (next("c=").ok_or_else(invalid)?, next("r=").ok_or_else(invalid)?);
+    let binding = next("c=").ok_or_else(invalid)?;
+    let nonce = next("r=").ok_or_else(invalid)?;
+
     // Before version 2.6.1, librdkafka repeats its own nonce in front. Kafka accepts that too.
     if binding != challenge.channel_binding || !nonce.ends_with(&challenge.nonce) {
         return Err(Rejection::because("the second message does not belong to this exchange"));
     }
+
     let ScramChallenge { hash, identity, stored_key, server_key, transcript, .. } = challenge;
     let auth_message = format!("{transcript},{without_proof}");
     if !hash.is_valid_proof(&stored_key, &auth_message, &proof) {
@@ -127,6 +135,7 @@ pub(super) fn verify(challenge: ScramChallenge, message: &str) -> Result<Step, R
         let secret = if is_token { "HMAC for a delegation token of" } else { "password for" };
         return Err(Rejection::because(format!("wrong {secret} user {}", quoted(identity.principal.name()))));
     }
+
     let reply = format!("v={}", STANDARD.encode(hash.sign(&server_key, &auth_message)));
     Ok(Step::Done(reply.into_bytes(), identity))
 }
