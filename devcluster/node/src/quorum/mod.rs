@@ -69,8 +69,17 @@ impl Quorum {
     /// Returns the cluster as this node sees it.
     pub(crate) fn view<'a>(&'a self, env: &'a Env) -> ClusterView<'a> {
         let Env { config, settings, properties, authorizer, quotas, now, .. } = env;
-        let (image, controller, raft) = (self.image(), self.leader(), &self.raft);
-        ClusterView { image, controller, raft, config, settings, properties, authorizer, quotas, now: *now }
+        ClusterView {
+            image: self.image(),
+            controller: self.leader(),
+            raft: &self.raft,
+            config,
+            settings,
+            properties,
+            authorizer,
+            quotas,
+            now: *now,
+        }
     }
 
     pub(crate) fn new(

@@ -89,6 +89,7 @@ pub(crate) fn response(r: &FetchResponse, topic: TopicRef, records: Bytes) -> fe
     if let Some(error) = r.head.error.filter(|e| e.is_top_level()) {
         return refused(ErrorCode(error.code()));
     }
+
     let partition = FetchPartitionResponse {
         index: PartitionId(0),
         error: ErrorCode(r.head.error.map_or(0, kr_raft::Refusal::code)),
@@ -102,6 +103,7 @@ pub(crate) fn response(r: &FetchResponse, topic: TopicRef, records: Bytes) -> fe
         preferred_read_replica: None,
         records: Some(records),
     };
+
     let node_endpoints = match (r.head.leader, r.head.endpoints.first()) {
         (Some(node), Some(endpoint)) => vec![NodeEndpoint {
             node,
@@ -111,6 +113,7 @@ pub(crate) fn response(r: &FetchResponse, topic: TopicRef, records: Bytes) -> fe
         }],
         _ => Vec::new(),
     };
+
     fetch::FetchResponse {
         topics: vec![FetchTopicResponse { topic, partitions: vec![partition] }],
         node_endpoints,
@@ -132,6 +135,7 @@ pub(crate) fn read_response(r: fetch::FetchResponse) -> Option<(FetchResponse, B
         (p.error.0, NodeId::to_wire(p.current_leader.leader), LeaderEpoch::to_wire(p.current_leader.epoch))
     });
     let head = head(r.error.0, seen, endpoints)?;
+
     let Some(p) = partition else {
         let nothing = FetchResponse {
             head,
@@ -143,6 +147,7 @@ pub(crate) fn read_response(r: fetch::FetchResponse) -> Option<(FetchResponse, B
         };
         return Some((nothing, Bytes::new()));
     };
+
     let records = p.records.clone().unwrap_or_default();
     let (batches, sound) = spans(&records);
     let response = FetchResponse {

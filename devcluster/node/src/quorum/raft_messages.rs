@@ -402,6 +402,7 @@ pub(crate) fn read_response(response: ResponseKind) -> Option<(Response, Bytes)>
             head($response.error_code, seen, endpoints)?
         }};
     }
+
     let response = match response {
         ResponseKind::Vote(r) => {
             let granted = r.topics.first().and_then(|t| t.partitions.first()).is_some_and(|p| p.vote_granted);
@@ -412,9 +413,10 @@ pub(crate) fn read_response(response: ResponseKind) -> Option<(Response, Bytes)>
         ResponseKind::FetchSnapshot(r) => return read_snapshot_response(r),
         ResponseKind::UpdateRaftVoter(r) => {
             let leader = &r.current_leader;
-            let port = u16::try_from(leader.port).ok().filter(|_| !leader.host.is_empty());
+            let port = if leader.host.is_empty() { None } else { u16::try_from(leader.port).ok() };
+            let endpoint = port.map(|port| (leader.host.as_str(), port));
             let seen = Some((r.error_code, leader.leader_id.0, leader.leader_epoch));
-            Response::UpdateVoter(head(0, seen, port.map(|port| (leader.host.as_str(), port)).into_iter())?)
+            Response::UpdateVoter(head(0, seen, endpoint.into_iter())?)
         }
         _ => return None,
     };

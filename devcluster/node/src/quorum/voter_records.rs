@@ -74,7 +74,8 @@ pub(crate) fn voters_in_batch(batch: &Batch<'_>) -> Result<Option<VoterSet>, Str
 /// # Errors
 /// The log cannot be read, or a control record cannot be decoded.
 pub(crate) fn voters_in_log(log: &Log, from: Offset) -> Result<Vec<(Offset, VoterSet)>, String> {
-    let (mut next, end) = (from.max(log.start_offset()), log.end_offset());
+    let mut next = from.max(log.start_offset());
+    let end = log.end_offset();
     let mut sets = Vec::new();
     while next < end {
         let bytes = log.read(next, READ_BYTES, true, end).map_err(|error| error.to_string())?;
