@@ -40,10 +40,7 @@ impl Raft {
                 let voters = state.unacknowledged.iter().copied().collect();
                 self.end_quorum_epoch(voters);
             }
-            State::Follower(state) => {
-                let (leader, download) = (state.leader, state.download);
-                self.follow(leader, download);
-            }
+            State::Follower(state) => self.follow(state.leader, state.download),
         }
     }
 
@@ -110,15 +107,18 @@ impl Raft {
 
     /// Sends UpdateRaftVoter between two fetches if the voter set has outdated addresses of this voter.
     fn update_own_entry(&mut self, leader: NodeId) {
-        let Some(voter) = self.own_entry_if_outdated().filter(|_| self.calls.is_ready(leader)) else {
+        let Some(voter) = self.own_entry_if_outdated() else { return };
+        if !self.calls.is_ready(leader) {
             return;
-        };
+        }
+
         // The leader would refuse while the current voters are not committed.
         let is_settled = self.are_voters_committed();
         let State::Follower(follower) = &mut self.state else { return };
         if !is_settled || !follower.has_fetched || follower.next_update > self.now.mono {
             return;
         }
+
         follower.next_update = self.now.mono + self.config.timers.fetch_timeout;
         let request = UpdateVoterRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
@@ -151,7 +151,9 @@ impl Raft {
         if !self.may_report_log_end() && !mutant!(self.config, fetches_before_flush) {
             return;
         }
-        let (offset, last_epoch) = (self.log.end, self.log.last_epoch());
+
+        let offset = self.log.end;
+        let last_epoch = self.log.last_epoch();
         let request = FetchRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
             replica: Some(self.own_key()),

@@ -30,8 +30,10 @@ impl Raft {
         if !self.must_flush() || self.flushes.in_flight.is_some() || self.log.flushed >= self.log.end {
             return;
         }
+
         self.flushes.next += 1;
-        let (id, up_to) = (FlushId(self.flushes.next), self.log.end);
+        let id = FlushId(self.flushes.next);
+        let up_to = self.log.end;
         self.flushes.in_flight = Some((id, up_to));
         self.emit(Output::Flush { id, up_to });
     }

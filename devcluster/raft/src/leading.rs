@@ -34,6 +34,7 @@ impl Raft {
         let own_end =
             if mutant!(self.config, leader_counts_unflushed) { self.log.end } else { self.log.flushed };
         let counts_itself = mutant!(self.config, removed_leader_counts_itself) && !self.is_voter();
+
         let State::Leader(leader) = &mut self.state else { return };
         let ends = leader.progress.voter_ends(self.config.node_id, own_end);
         let Some(end) = majority_end(ends.chain(counts_itself.then_some(Some(own_end)))) else { return };
@@ -43,8 +44,10 @@ impl Raft {
         if !may_advance(leader.high_watermark, end, epoch_start) {
             return;
         }
+
         let is_first = leader.high_watermark.replace(end).is_none();
-        let (epoch, epoch_start) = (leader.epoch, leader.epoch_start);
+        let epoch = leader.epoch;
+        let epoch_start = leader.epoch_start;
         self.raise_high_watermark(end);
         if is_first {
             self.emit(Output::BecameLeader { epoch, epoch_start });

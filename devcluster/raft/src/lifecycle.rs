@@ -22,6 +22,7 @@ impl Raft {
             }
             self.raise_high_watermark(snapshot.end);
         }
+
         // If the log has a later epoch than the quorum-state file, the file is outdated, and so are its vote and
         // leader.
         let last_epoch = self.log.last_epoch();
@@ -32,6 +33,7 @@ impl Raft {
         };
         self.state = State::Unattached(self.first_unattached(election));
         self.request_flush();
+
         let own = self.own_key();
         let votes_for_itself = election.voted.is_some_and(|voted| voted.matches(own));
         match election.leader {
@@ -51,6 +53,7 @@ impl Raft {
             }
             _ => {}
         }
+
         self.persist();
         if self.voters().len() == 1 && self.is_voter() {
             // A single voter needs no other votes, so it starts its election at once.

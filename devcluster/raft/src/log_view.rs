@@ -119,13 +119,16 @@ impl LogView {
         if self.start == Offset::ZERO && offset == Offset::ZERO {
             return FetchPosition::Prefix;
         }
-        if let (Some(earliest), Some(latest)) = (self.snapshots.keys().next(), latest)
+
+        if let Some(earliest) = self.snapshots.keys().next()
+            && let Some(latest) = latest
             && (offset < self.start
                 || (offset == self.start && last_epoch != earliest.epoch)
                 || last_epoch < earliest.epoch)
         {
             return FetchPosition::NeedsSnapshot(latest);
         }
+
         let ours = self.end_of_epoch(last_epoch);
         if ours.epoch != last_epoch || ours.end < offset {
             FetchPosition::Diverged(ours)

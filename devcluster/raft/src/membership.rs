@@ -82,9 +82,12 @@ impl Raft {
     /// Returns the current description of this replica if it is a dynamic voter and the voter set has another one.
     pub(crate) fn own_entry_if_outdated(&self) -> Option<Voter> {
         let recorded = self.voters().get(self.config.node_id)?;
-        let (directory, endpoints) = (Some(self.config.directory_id), self.endpoints(self.config.node_id));
+        let directory = Some(self.config.directory_id);
+        let endpoints = self.endpoints(self.config.node_id);
+
         let is_current = recorded.endpoints == endpoints && recorded.kraft_versions == KRAFT_VERSIONS;
-        (recorded.directory == directory && !is_current && !endpoints.is_empty()).then(|| Voter {
+        let is_outdated = recorded.directory == directory && !is_current && !endpoints.is_empty();
+        is_outdated.then(|| Voter {
             directory,
             endpoints: endpoints.to_vec(),
             kraft_versions: KRAFT_VERSIONS,

@@ -94,7 +94,7 @@ impl Progress {
     /// Handles a fetch at `offset`. A voter thereby confirms that it has flushed all records below it.
     pub(crate) fn fetched(&mut self, fetch: FetchProgress, now: Now) {
         let FetchProgress { replica: key, is_voter, offset, leader_end } = fetch;
-        if let Some(voter) = self.voters.get_mut(&key.id).filter(|_| is_voter) {
+        if is_voter && let Some(voter) = self.voters.get_mut(&key.id) {
             voter.fetched(key, offset, leader_end, now);
         } else if self.observers.len() < MAX_OBSERVERS || self.observers.contains_key(&key) {
             let observer = self.observers.entry(key).or_insert_with(|| Replica::new(key));

@@ -89,6 +89,7 @@ impl Raft {
             outputs: VecDeque::new(),
             is_halted: false,
         };
+
         raft.start(stored.election.unwrap_or_default());
         raft.settle();
         raft

@@ -66,18 +66,18 @@ impl Raft {
     /// Returns the earliest deadline of the current state, the pending requests and the shutdown.
     pub(crate) fn earliest_deadline(&self) -> Option<Mono> {
         let state = match &self.state {
-            State::Unattached(state) => state
-                .election_deadline
-                .filter(|_| self.stopping.is_none())
-                .map(|at| at + self.patience_with_first_candidate()),
+            State::Unattached(_) if self.stopping.is_some() => None,
+            State::Unattached(state) => {
+                state.election_deadline.map(|at| at + self.patience_with_first_candidate())
+            }
             State::Prospective(state) => {
                 Some(state.election_deadline + self.patience_with_voters(&state.tally))
             }
             State::Candidate(state) => {
                 Some(state.election_deadline + self.patience_with_voters(&state.tally))
             }
-            State::Follower(state) => Some(state.election_deadline() + self.patience_with_leader(state))
-                .filter(|_| self.may_be_elected()),
+            State::Follower(_) if !self.may_be_elected() => None,
+            State::Follower(state) => Some(state.election_deadline() + self.patience_with_leader(state)),
             State::Resigned(state) => Some(state.election_deadline),
             State::Leader(leader) => leader
                 .parked
@@ -88,6 +88,7 @@ impl Raft {
                 .chain([leader.begin_deadline])
                 .min(),
         };
+
         [state, self.calls.next_deadline(&self.config.patience), self.stopping].into_iter().flatten().min()
     }
 

@@ -113,7 +113,8 @@ impl Raft {
     /// Voters spread their epoch by requesting votes, but an observer cannot. If the candidate that it learned the epoch
     /// from was removed or lost its disk, it could otherwise never follow this leader.
     fn adopt_epoch_of_observer(&mut self, request: &FetchRequest) {
-        if let (State::Leader(leader), Some(replica)) = (&self.state, request.replica)
+        if let State::Leader(leader) = &self.state
+            && let Some(replica) = request.replica
             && request.epoch > leader.epoch
             && self.voters().kraft_version() > 0
             && self.check_cluster(request.cluster_id.as_deref()).is_ok()
@@ -143,6 +144,7 @@ impl Raft {
         if request.offset < self.log.end {
             return self.reply_with_records(id, request.offset, request.max_bytes);
         }
+
         // `check_fetch` has rejected negative values.
         let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
         let deadline = self.now.mono + wait;
@@ -151,10 +153,16 @@ impl Raft {
             && !request.high_watermark.is_behind(leader.high_watermark)
             && leader.parked.len() < MAX_PARKED
         {
-            let (offset, max_bytes, seen) = (request.offset, request.max_bytes, request.high_watermark);
-            leader.parked.insert(id, Parked { offset, max_bytes, seen, deadline });
+            let parked = Parked {
+                offset: request.offset,
+                max_bytes: request.max_bytes,
+                seen: request.high_watermark,
+                deadline,
+            };
+            leader.parked.insert(id, parked);
             return;
         }
+
         let response = Response::Fetch(self.fetch_accepted());
         self.emit(Output::Reply { id, response });
     }

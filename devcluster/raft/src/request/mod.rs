@@ -73,7 +73,8 @@ impl Raft {
     /// Returns true if the leader named by a message does not contradict the known one (Kafka: `hasConsistentLeader`).
     pub(crate) fn is_consistent_leader(&self, leader: Option<NodeId>, epoch: LeaderEpoch) -> bool {
         let Some(leader) = leader else { return true };
-        let known = self.state.election(self.own_key()).leader.filter(|_| epoch == self.state.epoch());
+        let known =
+            if epoch == self.state.epoch() { self.state.election(self.own_key()).leader } else { None };
         if leader == self.config.node_id {
             // No other node can know that this replica leads an epoch if the replica itself does not know it.
             epoch < self.state.epoch() || known == Some(leader)

@@ -95,6 +95,7 @@ impl Raft {
         if self.voters().kraft_version() > 0 {
             return Err("the quorum is already dynamic".to_owned());
         }
+
         let voters = self.voters().iter().map(|(id, voter)| {
             let own = (id == self.config.node_id).then_some(self.config.directory_id);
             let directory =
@@ -154,16 +155,21 @@ impl Raft {
 
     /// Appends a voter set, which applies at once.
     fn append_voters(&mut self, voters: VoterSet) {
-        let (epoch, offset) = (self.state.epoch(), self.log.end);
+        let epoch = self.state.epoch();
+        let offset = self.log.end;
         let is_upgrade = self.voters().kraft_version() == 0;
-        self.log.append(epoch, offset + if is_upgrade { 2 } else { 1 });
+        // An upgrade also writes the kraft.version record.
+        let record_count = if is_upgrade { 2 } else { 1 };
+        self.log.append(epoch, offset + record_count);
         self.voter_history.append(self.log.end, voters.clone());
+
         let check_quorum = self.start_check_quorum();
         if let State::Leader(leader) = &mut self.state {
             leader.progress.change_voters(&voters);
             leader.unacknowledged.retain(|id| voters.contains(*id));
             leader.check_quorum = check_quorum;
         }
+
         self.emit(Output::AppendVoters { epoch, offset, voters, is_upgrade });
         self.request_flush();
         self.answer_fetches_with_records();
@@ -194,7 +200,9 @@ impl Raft {
 
     fn check_removal(&self, request: &RemoveVoterRequest) -> Result<(), VoterChangeError> {
         self.check_change(request.cluster_id.as_deref(), request.replica, "removing")?;
-        let (replica, voters) = (request.replica, self.voters());
+
+        let replica = request.replica;
+        let voters = self.voters();
         let message = if !voters.is_voter(replica) {
             let all: Vec<String> = voters.keys().map(describe).collect();
             format!("{} is not a voter; the voters are {}", describe(replica), all.join(", "))
@@ -225,6 +233,7 @@ impl Raft {
     ) -> Result<(), VoterChangeError> {
         self.check_cluster(cluster_id)?;
         let State::Leader(leader) = &self.state else { return Err(Refusal::NotLeaderOrFollower.into()) };
+
         let refused = |refusal, message: &str| Err(VoterChangeError::new(refusal, message));
         if self.voters().kraft_version() == 0 {
             let message =
@@ -234,6 +243,7 @@ impl Raft {
         if replica.id.0 < 0 || replica.directory.is_none() {
             return refused(Refusal::InvalidRequest, "the request has no valid node id and directory id");
         }
+
         if leader.high_watermark.is_none() && !mutant!(self.config, changes_voters_before_commit) {
             return refused(
                 Refusal::RequestTimedOut,
@@ -251,7 +261,8 @@ impl Raft {
     }
 
     fn check_entry(&self, voter: &Voter) -> Result<(), VoterChangeError> {
-        let ((min, max), level) = (voter.kraft_versions, self.voters().kraft_version());
+        let (min, max) = voter.kraft_versions;
+        let level = self.voters().kraft_version();
         let message = if !(min..=max).contains(&level) {
             format!("the controller supports kraft.version {min} to {max}, but the quorum has {level}")
         } else if voter.endpoints.is_empty() {

@@ -24,6 +24,7 @@ impl Raft {
         if response.head.error.is_some() || !is_current || follower.download.is_some() {
             return false;
         }
+
         let is_useful = if let Some(diverging) = response.diverging {
             self.truncate_to_leader(diverging)
         } else if let Some(snapshot) = response.snapshot {
@@ -32,11 +33,12 @@ impl Raft {
             // Only in this case has the leader confirmed that the local log is a prefix of its own, so that its high
             // watermark applies to the local records.
             let is_useful = self.append_fetched(call, &response.batches);
-            if let Some(high_watermark) = response.high_watermark.filter(|_| is_useful) {
+            if is_useful && let Some(high_watermark) = response.high_watermark {
                 self.raise_high_watermark(high_watermark.min(self.log.end));
             }
             is_useful
         };
+
         if is_useful {
             self.postpone_election();
         }
@@ -93,7 +95,8 @@ impl Raft {
 
     /// Appends the batches that continue the log. Returns false if there are batches but none of them fits.
     fn append_fetched(&mut self, call: CallId, batches: &[BatchSpan]) -> bool {
-        let (old_end, epoch) = (self.log.end, self.state.epoch());
+        let old_end = self.log.end;
+        let epoch = self.state.epoch();
         for batch in batches {
             let continues = batch.base == self.log.end && batch.end > batch.base;
             if !continues || batch.epoch < self.log.last_epoch() || batch.epoch > epoch {
@@ -104,6 +107,7 @@ impl Raft {
                 self.voter_history.append(batch.end, voters.clone());
             }
         }
+
         if self.log.end > old_end {
             self.emit(Output::AppendFetched { call, end: self.log.end });
             self.request_flush();

@@ -18,6 +18,7 @@ impl Raft {
     ) -> bool {
         let State::Follower(follower) = &mut self.state else { return false };
         let Some(download) = follower.download.filter(|download| download.id == asked) else { return false };
+
         let piece = match response.head.error {
             None => download.check_piece(response),
             Some(Refusal::SnapshotNotFound | Refusal::PositionOutOfRange) => Piece::Misplaced,
@@ -36,6 +37,7 @@ impl Raft {
                 self.emit(Output::AppendSnapshot { call, snapshot: asked, position });
             }
         }
+
         if piece == Piece::Last {
             self.install(Snapshot { id: asked, size: response.size });
         } else if let State::Follower(follower) = &mut self.state {

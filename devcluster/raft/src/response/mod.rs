@@ -55,6 +55,7 @@ impl Raft {
                 _ => false,
             },
         };
+
         // The state has changed, and with it all backoffs were reset.
         if generation != self.calls.generation() {
             return;
@@ -83,11 +84,13 @@ impl Raft {
 
     /// Adopts the epoch and the leader of the response (Kafka: `maybeHandleCommonResponse`).
     fn read_head(&mut self, peer: NodeId, head: &Head) -> Rest {
-        let (epoch, own_epoch) = (head.epoch, self.state.epoch());
+        let epoch = head.epoch;
+        let own_epoch = self.state.epoch();
         if head.error == Some(Refusal::InvalidRequest) {
             self.fail(format!("a peer rejected a request of epoch {own_epoch} as invalid"));
             return Rest::Nothing;
         }
+
         // Responses with such an error contain no leader and no epoch.
         if head.error.is_some_and(Refusal::is_top_level)
             || epoch < own_epoch
@@ -95,6 +98,7 @@ impl Raft {
         {
             return Rest::Nothing;
         }
+
         if !self.is_consistent_leader(head.leader, epoch) {
             // After a disk was replaced, the others may still name its previous owner, which had the same node id.
             if head.leader == Some(self.config.node_id) && !self.is_voter() {
@@ -104,6 +108,7 @@ impl Raft {
             self.fail(format!("a peer reported an inconsistent leader of epoch {epoch}: {leader}"));
             return Rest::Nothing;
         }
+
         self.follow_message(head.leader, epoch, head.endpoints.clone());
         match head.error {
             Some(Refusal::NotLeaderOrFollower) => self.suspect_resigned_leader(peer),

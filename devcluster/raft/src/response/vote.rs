@@ -42,7 +42,9 @@ impl Raft {
     /// Returns to the previous leader if it is known, or becomes unattached.
     pub(crate) fn stop_being_prospective(&mut self) {
         let State::Prospective(state) = &self.state else { return };
-        let (epoch, leader) = (state.epoch, state.leader);
+        let epoch = state.epoch;
+        let leader = state.leader;
+
         self.failed_hints = self.failed_hints.saturating_add(1);
         match leader {
             Some(id) if !self.endpoints(id).is_empty() => {

@@ -262,8 +262,10 @@ impl Raft {
     }
 
     fn enter(&mut self, state: State) {
-        let (from, to) = (self.state.epoch(), state.epoch());
+        let from = self.state.epoch();
+        let to = state.epoch();
         assert!(to >= from, "epoch would decrease from {from} to {to}");
+
         let old = std::mem::replace(&mut self.state, state);
         self.calls.reset();
         self.persist();
