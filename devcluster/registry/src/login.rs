@@ -44,12 +44,13 @@ impl Login {
     ) -> Result<(), ApiError> {
         let accepted = || session.0.lock().unwrap_or_else(PoisonError::into_inner);
         let offered = headers.get(AUTHORIZATION);
-        if accepted()
+        let is_already_accepted = accepted()
             .as_ref()
-            .is_some_and(|(known, at)| Some(known) == offered && at.elapsed() < SESSION_LIFETIME)
-        {
+            .is_some_and(|(known, at)| Some(known) == offered && at.elapsed() < SESSION_LIFETIME);
+        if is_already_accepted {
             return Ok(());
         }
+
         let options = Options { request_timeout: LOGIN_TIMEOUT, node_login: None, ..options() };
         let mut error =
             Code::UNAUTHORIZED.because("the schema registry needs the credentials of a user of the cluster");

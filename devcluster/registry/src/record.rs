@@ -164,6 +164,7 @@ impl Record {
             subject.chain(fields).collect()
         };
         let one = |name: &str, value: Value| Map::from_iter([(name.to_owned(), value)]);
+
         match self {
             Self::Schema(record) => {
                 let SchemaRecord { subject, version, id, guid, content, is_deleted } = *record;
@@ -207,6 +208,7 @@ impl Record {
         if key.subject().is_some_and(|subject| subject.starts_with(":.")) {
             return Err("it belongs to a context".to_owned());
         }
+
         let fields = || -> Result<Option<Fields>, String> {
             let parsed = value.map(serde_json::from_slice).transpose();
             Ok(parsed.map_err(|error| format!("its value is invalid: {error}"))?.map(Fields))

@@ -161,7 +161,9 @@ impl RegistryService {
         request: &Request,
         deadline: Instant,
     ) -> Result<Option<String>, ApiError> {
-        let (Some(login), Some(topic)) = (&self.login, &self.topic) else { return Ok(None) };
+        let Some(login) = &self.login else { return Ok(None) };
+        let Some(topic) = &self.topic else { return Ok(None) };
+
         let checked =
             timeout_at(deadline, login.check(session, request.headers(), || topic.client_options()));
         checked
@@ -175,20 +177,25 @@ impl RegistryService {
             let message = format!("{what} within {}: {}", show_duration(STORE_TIMEOUT), self.problem());
             Code::STORE_TIMED_OUT.because(message)
         };
+
         let mut replayed = self.replayed.subscribe();
         if timeout_at(deadline, replayed.wait_for(|now| now.state.is_some())).await.is_err() {
             return Err(late("the schemas were not loaded"));
         }
+
         let (mut decision, position) = self.decide(request).await?;
         if decision.records.is_empty() {
             return Ok(decision.answer);
         }
+
         let turn = timeout_at(deadline, self.turn.clone().lock_owned()).await;
         let turn = turn.map_err(|_| late("an earlier change was not stored"))?;
         if position != replayed.borrow().position {
             (decision, _) = self.decide(request).await?;
         }
-        let (Decision { records, answer }, service) = (decision, self.clone());
+
+        let Decision { records, answer } = decision;
+        let service = self.clone();
         // The write goes on if the client leaves or the time is over, so that its outcome becomes known.
         let write = tokio::spawn(async move {
             let _turn = turn;
@@ -207,7 +214,8 @@ impl RegistryService {
 
     /// Runs the API on a worker. Returns the decision with the position of the state that it is based on.
     async fn decide(&self, request: &Arc<Request>) -> Result<(Decision, Position), ApiError> {
-        let (replayed, request) = (self.replayed.subscribe(), request.clone());
+        let replayed = self.replayed.subscribe();
+        let request = request.clone();
         let decided = tokio::task::spawn_blocking(move || {
             let Replayed { state, position, .. } = replayed.borrow().clone();
             Ok((api::decide(&state.unwrap_or_default(), &request)?, position))
@@ -238,9 +246,12 @@ impl http::Service for Server {
             let line = format!("{} {}", request.method(), request.uri());
             requests.lock().unwrap_or_else(PoisonError::into_inner).push(line);
         }
-        let (request, deadline) = (&Arc::new(request), Instant::now() + STORE_TIMEOUT);
+
+        let request = &Arc::new(request);
+        let deadline = Instant::now() + STORE_TIMEOUT;
         let login = self.0.log_in(session, request, deadline).await;
-        let (user, is_refused) = (login.clone().ok().flatten(), login.is_err());
+        let user = login.clone().ok().flatten();
+        let is_refused = login.is_err();
         let answer = Box::pin(async move {
             let handled = match login {
                 Ok(_) => self.0.handle(request, deadline).await,
@@ -251,6 +262,7 @@ impl http::Service for Server {
                 |answer| http::response(StatusCode::OK, MEDIA_TYPE, answer),
             )
         });
+
         let Some(middleware) = &self.0.middleware else { return answer.await };
         middleware(Exchange { request, user, is_refused, answer }).await.unwrap_or_else(|| {
             let mut none = Response::default();

@@ -142,11 +142,15 @@ impl Topic {
             to_the_end: false,
             stop: None,
         }]);
-        let (mut state, mut next) = (State::default(), Offset::ZERO);
+
+        let mut state = State::default();
+        let mut next = Offset::ZERO;
         while next <= end {
             let stalled = |_| Problem::temporary(format!("cannot read {TOPIC} after offset {next}"));
             let chunk = timeout(READ_TIMEOUT, next_chunk(&mut consumer)).await.map_err(stalled)??;
-            self.records(&chunk)?.into_iter().for_each(|record| state.replay(record));
+            for record in self.records(&chunk)? {
+                state.replay(record);
+            }
             next = chunk.next;
         }
         replayed.send_modify(|replayed| {
@@ -155,6 +159,7 @@ impl Topic {
             let position = Position { load: replayed.position.load + 1, next: next.0 };
             *replayed = Replayed { state: Some(Arc::new(state)), position, problem: None };
         });
+
         loop {
             let chunk = next_chunk(&mut consumer).await?;
             let records = self.records(&chunk)?;
@@ -174,7 +179,9 @@ impl Topic {
 
     /// Decodes the records of a chunk. Those that cannot be used are skipped, with one warning.
     fn records(&self, chunk: &Chunk) -> Result<Vec<Record>, Error> {
-        let (mut records, mut first_skipped, mut skipped) = (Vec::new(), None, 0);
+        let mut records = Vec::new();
+        let mut first_skipped = None;
+        let mut skipped = 0;
         for stored in chunk.to_records()? {
             match Record::decode(stored.key.as_deref(), stored.value.as_deref()) {
                 Ok(record) => records.push(record),
@@ -184,6 +191,7 @@ impl Topic {
                 }
             }
         }
+
         if let Some((offset, reason)) = first_skipped {
             let more = if skipped > 1 { format!(" (and {} more)", skipped - 1) } else { String::new() };
             (self.log)(&format!("schema registry: skipped offset {offset} of {TOPIC}{more}: {reason}"));
@@ -198,7 +206,8 @@ impl Topic {
         replayed: &watch::Sender<Replayed>,
     ) -> Result<(), ApiError> {
         let (_, producer) = self.connect().await.map_err(|error| refused(&error))?;
-        let (mut replayed, mut may_be_written) = (replayed.subscribe(), false);
+        let mut replayed = replayed.subscribe();
+        let mut may_be_written = false;
         loop {
             let before = replayed.borrow().position;
             match send(producer, records).await {
@@ -277,12 +286,18 @@ async fn send(producer: &Producer, records: &[Record]) -> Result<Option<Offset>,
     let mut deliveries = Vec::new();
     for record in records {
         let (key, value) = record.encode();
-        let (key, value) = (Some(key.into()), value.map(Into::into));
-        let record =
-            NewRecord { topic: TOPIC.into(), partition: Some(PARTITION), key, value, ..NewRecord::default() };
+        let record = NewRecord {
+            topic: TOPIC.into(),
+            partition: Some(PARTITION),
+            key: Some(key.into()),
+            value: value.map(Into::into),
+            ..NewRecord::default()
+        };
         deliveries.push(producer.send(record).await);
     }
-    let (mut result, mut may_be_written) = (Ok(None), false);
+
+    let mut result = Ok(None);
+    let mut may_be_written = false;
     for delivery in deliveries {
         let delivered = match delivery {
             Ok(delivery) => delivery.await,

@@ -117,7 +117,9 @@ impl<'a> Call<'a> {
 
     /// Returns the version that the path names.
     pub(super) fn version(&self, with_deleted: bool) -> Result<&'a Version, ApiError> {
-        let (subject, number) = (self.subject()?, self.version_number()?);
+        let subject = self.subject()?;
+        let number = self.version_number()?;
+
         let is_visible = |version: &&Version| with_deleted || version.is_live();
         let found = number.map_or(self.state.latest(subject), |number| self.state.version(subject, number));
         found.filter(is_visible).ok_or_else(|| match self.state.versions(subject).find(is_visible) {
@@ -142,7 +144,9 @@ impl<'a> Call<'a> {
             // A negative number stands for the default.
             number => Ok(number.and_then(|number| usize::try_from(number.ok()?).ok())),
         };
-        let (offset, limit) = (number("offset")?.unwrap_or(0), number("limit")?.unwrap_or(usize::MAX));
+        let offset = number("offset")?.unwrap_or(0);
+        let limit = number("limit")?.unwrap_or(usize::MAX);
+
         let items: Vec<T> = items.into_iter().skip(offset).take(limit).collect();
         Decision::answer(serde_json::json!(items))
     }

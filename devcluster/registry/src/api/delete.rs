@@ -7,8 +7,12 @@ use crate::state::{State, Version};
 
 /// `DELETE /subjects/{subject}/versions/{version}`
 pub(super) fn version(call: &Call<'_>) -> Decided {
-    let (state, version, is_permanent) = (call.state, call.version(true)?, call.flag("permanent"));
-    let (subject, number) = (version.record.subject.as_str(), version.record.version);
+    let state = call.state;
+    let version = call.version(true)?;
+    let is_permanent = call.flag("permanent");
+    let subject = version.record.subject.as_str();
+    let number = version.record.version;
+
     let name = format!("Subject '{subject}' Version {number}");
     if !is_permanent && !version.is_live() {
         return Err(already_deleted(Code::VERSION_SOFT_DELETED, &name));
@@ -18,6 +22,7 @@ pub(super) fn version(call: &Call<'_>) -> Decided {
     if is_permanent && version.is_live() {
         return Err(not_yet_deleted(Code::VERSION_NOT_SOFT_DELETED, &name));
     }
+
     if is_permanent {
         return Decision::change(vec![version.removal()], number);
     }
@@ -31,11 +36,15 @@ pub(super) fn version(call: &Call<'_>) -> Decided {
 
 /// `DELETE /subjects/{subject}`
 pub(super) fn subject(call: &Call<'_>) -> Decided {
-    let (state, subject, is_permanent) = (call.state, call.subject()?, call.flag("permanent"));
+    let state = call.state;
+    let subject = call.subject()?;
+    let is_permanent = call.flag("permanent");
     if state.versions(subject).next().is_none() {
         return Err(ApiError::subject_not_found(subject));
     }
-    let (name, latest) = (format!("Subject '{subject}'"), state.latest(subject));
+
+    let name = format!("Subject '{subject}'");
+    let latest = state.latest(subject);
     if !is_permanent && latest.is_none() {
         return Err(already_deleted(Code::SUBJECT_SOFT_DELETED, &name));
     }
@@ -43,6 +52,7 @@ pub(super) fn subject(call: &Call<'_>) -> Decided {
     let versions: Vec<_> =
         state.versions(subject).filter(|version| is_permanent || version.is_live()).collect();
     require_unreferenced(state, &versions)?;
+
     let records = match latest {
         Some(_) if is_permanent => return Err(not_yet_deleted(Code::SUBJECT_NOT_SOFT_DELETED, &name)),
         Some(latest) => {

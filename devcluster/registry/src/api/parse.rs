@@ -17,7 +17,8 @@ pub(super) fn parse(state: &State, content: &Content) -> Result<Schema, String> 
 /// Parses a stored version. This can fail for a version from a dump, or after its references were deleted.
 pub(super) fn parse_stored(state: &State, version: &Version) -> Result<Schema, ApiError> {
     parse(state, version.content()).map_err(|reason| {
-        let (number, subject) = (version.record.version, &version.record.subject);
+        let number = version.record.version;
+        let subject = &version.record.subject;
         Code::INVALID_SCHEMA
             .because(format!("cannot parse version {number} of subject {subject:?}: {reason}"))
     })

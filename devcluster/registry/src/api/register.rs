@@ -49,13 +49,16 @@ impl Candidate {
         };
         let text = body.schema.filter(|text| !text.trim().is_empty());
         let text = text.ok_or_else(|| Code::INVALID_SCHEMA.because("Empty schema"))?;
+
         let mut references = body.references.unwrap_or_default();
         for reference in &mut references {
             reference.subject = without_context(&reference.subject)?.to_owned();
-            if let Some(latest) = call.state.latest(&reference.subject).filter(|_| reference.version == -1) {
+            let names_latest = reference.version == -1;
+            if names_latest && let Some(latest) = call.state.latest(&reference.subject) {
                 reference.version = latest.record.version;
             }
         }
+
         let mut content = Content { format, text, references, contract: Default::default() };
         let schema = parse(call.state, &content).map_err(invalid)?;
         if call.flag("normalize") || call.state.config(Some(subject)).normalize == Some(true) {
@@ -65,8 +68,10 @@ impl Candidate {
         } else {
             content.text = schema.text();
         }
+
         // Clients send -1 or 0 for a missing number.
-        let (id, version) = (body.id.filter(|id| *id > 0), body.version.filter(|version| *version > 0));
+        let id = body.id.filter(|id| *id > 0);
+        let version = body.version.filter(|version| *version > 0);
         Ok(Self { content, schema, id, version })
     }
 
@@ -150,10 +155,12 @@ fn level(state: &State, subject: &str) -> Level {
 
 /// `POST /subjects/{subject}`
 pub(super) fn look_up(call: &Call<'_>) -> Decided {
-    let (subject, with_deleted) = (call.subject()?, call.flag("deleted"));
+    let subject = call.subject()?;
+    let with_deleted = call.flag("deleted");
     if !call.state.versions(subject).any(|version| with_deleted || version.is_live()) {
         return Err(ApiError::subject_not_found(subject));
     }
+
     let candidate = Candidate::read(call, subject)?;
     let exact = candidate.find(call.state, subject, with_deleted);
     match exact.or_else(|| candidate.find_normalized(call.state, subject, with_deleted)) {
@@ -164,17 +171,21 @@ pub(super) fn look_up(call: &Call<'_>) -> Decided {
 
 /// `POST /compatibility/subjects/{subject}/versions[/{version}]`
 pub(super) fn check(call: &Call<'_>) -> Decided {
-    let (state, subject, is_verbose) = (call.state, call.subject()?, call.flag("verbose"));
+    let state = call.state;
+    let subject = call.subject()?;
+    let is_verbose = call.flag("verbose");
     let earlier = match call.segments.get(1).map(|_| call.version_number()).transpose()? {
         None => live_versions(state, subject),
         Some(None) => state.latest(subject).into_iter().collect(),
         Some(Some(_)) => vec![call.version(false).map_err(|_| call.version_not_found())?],
     };
+
     let messages = match Candidate::read(call, subject).and_then(Candidate::verified) {
         Ok(candidate) => candidate.conflicts(state, level(state, subject), &earlier)?,
         Err(error) if is_verbose && error.code == Code::INVALID_SCHEMA => vec![error.message],
         Err(error) => return Err(error),
     };
+
     let mut answer = json!({ "is_compatible": messages.is_empty() });
     if is_verbose {
         answer["messages"] = messages.into();
@@ -184,21 +195,26 @@ pub(super) fn check(call: &Call<'_>) -> Decided {
 
 /// `POST /subjects/{subject}/versions`
 pub(super) fn register(call: &Call<'_>) -> Decided {
-    let (state, subject) = (call.state, call.subject()?);
+    let state = call.state;
+    let subject = call.subject()?;
     let candidate = Candidate::read(call, subject)?;
     let known = candidate.find(state, subject, false);
     if let Some(known) = known.filter(|known| candidate.id.is_none_or(|id| id == known.record.id)) {
         return Decision::answer(version_fields(call, known)?);
     }
+
     // An import copies schemas that another registry has accepted.
     let candidate = if candidate.id.is_some() { candidate } else { candidate.verified()? };
     admit(call, subject, &candidate)?;
-    let (id, version) = (choose_id(state, &candidate)?, choose_version(state, subject, &candidate)?);
+
+    let id = choose_id(state, &candidate)?;
+    let version = choose_version(state, subject, &candidate)?;
     let content = candidate.content;
     let record =
         SchemaRecord { subject: subject.to_owned(), version, id, guid: None, content, is_deleted: false };
     let new = Version { guid: record.content.guid(), record, printed: OnceLock::new() };
     let answer = version_fields(call, &new)?;
+
     // As in Confluent's registry, the new version replaces a soft-deleted one with the same schema.
     let replaced = state.versions(subject).filter(|old| {
         !old.is_live()
@@ -223,17 +239,21 @@ fn admit(call: &Call<'_>, subject: &str, candidate: &Candidate) -> Result<(), Ap
         (_, Some(_)) => return refuse("is not in import mode, so the request cannot choose an id"),
         (_, None) => {}
     }
+
     let is_deleted =
         |named: &&Reference| state.version(&named.subject, named.version).is_none_or(|v| !v.is_live());
     if let Some(reference) = candidate.content.references.iter().find(is_deleted) {
         return Err(invalid(missing(reference)));
     }
+
     let level = level(state, subject);
     let conflicts = candidate.conflicts(state, level, &live_versions(state, subject))?;
     if conflicts.is_empty() {
         return Ok(());
     }
-    let (level, conflicts) = (level.name(), conflicts.join("; "));
+
+    let level = level.name();
+    let conflicts = conflicts.join("; ");
     Err(Code::INCOMPATIBLE
         .because(format!(
 "Schema being registered is incompatible with an earlier schema for subject \"{subject}\", details: {conflicts} ({level})")))

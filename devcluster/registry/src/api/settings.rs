@@ -47,18 +47,23 @@ pub(super) fn config(call: &Call<'_>) -> Decided {
 
 /// `PUT /config[/{subject}]`
 pub(super) fn set_config(call: &Call<'_>) -> Decided {
-    let (scope, body) = (call.scope()?, call.body::<ConfigBody>(&UNSUPPORTED)?);
+    let scope = call.scope()?;
+    let body = call.body::<ConfigBody>(&UNSUPPORTED)?;
     if let Some(policy) = body.compatibility_policy.filter(|policy| !policy.eq_ignore_ascii_case("STRICT")) {
         return Err(ApiError::unsupported(&format!("the compatibilityPolicy {policy:?}")));
     }
+
     let level = body.compatibility.as_deref().map(Level::from_name);
-    if level == Some(None) || level.is_none() && body.normalize.is_none() {
+    let is_unknown_level = level == Some(None);
+    let changes_nothing = level.is_none() && body.normalize.is_none();
+    if is_unknown_level || changes_nothing {
         let levels = Level::ALL.map(Level::name).join(", ");
         return Err(
             Code::INVALID_LEVEL.because(format!("Invalid compatibility level. Valid values are {levels}"))
         );
     }
     call.require_writable(scope)?;
+
     let changed = Config { level: level.flatten(), normalize: body.normalize };
     let config = Some(changed.or(call.state.own_config(scope).unwrap_or_default()));
     let record = Record::Config { subject: scope.map(str::to_owned), config };
@@ -88,11 +93,13 @@ pub(super) fn mode(call: &Call<'_>) -> Decided {
 
 /// `PUT /mode[/{subject}]`
 pub(super) fn set_mode(call: &Call<'_>) -> Decided {
-    let (state, scope) = (call.state, call.scope()?);
+    let state = call.state;
+    let scope = call.scope()?;
     let mode = call.body::<ModeBody>(&[])?.mode.as_deref().and_then(Mode::from_name).ok_or_else(|| {
         Code::INVALID_MODE
             .because(format!("Invalid mode. Valid values are {}", Mode::ALL.map(Mode::name).join(", ")))
     })?;
+
     let mut records = Vec::new();
     if mode == Mode::Import && state.mode(scope) != Mode::Import && !call.flag("force") {
         if state.versions_in(scope).any(Version::is_live) {
@@ -103,6 +110,7 @@ pub(super) fn set_mode(call: &Call<'_>) -> Decided {
         records.extend(state.versions_in(scope).map(Version::removal));
         records.push(Record::ClearSubject { subject: scope.map(str::to_owned) });
     }
+
     records.push(Record::Mode { subject: scope.map(str::to_owned), mode: Some(mode) });
     Decision::change(records, json!({ "mode": mode.name() }))
 }
