@@ -36,8 +36,11 @@ impl<S: Send + 'static> CleanerThreads<S> {
     /// Starts a thread that cleans until it needs the node, and then sends the result to the node.
     pub(crate) fn start(&mut self, token: CleaningToken, cleaning: Box<Cleaning>, max_bytes_per_second: f64) {
         self.threads.retain(|thread| !thread.is_finished());
+
         let dir = cleaning.dir().to_owned();
-        let (control, stop, sender) = (self.control.clone(), self.stop.clone(), self.sender.clone());
+        let control = self.control.clone();
+        let stop = self.stop.clone();
+        let sender = self.sender.clone();
         let started = thread::Builder::new().name("kr-cleaner".to_owned()).spawn(move || {
             lower_priority();
             let may_go_on = || {
@@ -46,6 +49,7 @@ impl<S: Send + 'static> CleanerThreads<S> {
                 }
                 control.wanted() != Wanted::Killed && !stop.load(Ordering::Relaxed)
             };
+
             let path = cleaning.dir().to_owned();
             let ended = catch_unwind(AssertUnwindSafe(|| run(cleaning, max_bytes_per_second, may_go_on)));
             // Reported as a corrupt log, so that the node does not clean it again.
@@ -58,6 +62,7 @@ impl<S: Send + 'static> CleanerThreads<S> {
                 drop(sender.send(NodeMessage::Cleaned(token, result)));
             }
         });
+
         match started {
             Ok(thread) => self.threads.push(thread),
             Err(source) => {

@@ -94,6 +94,7 @@ impl FlushPool {
         if files.is_empty() {
             return done(Ok(()));
         }
+
         let state = FlushState { left: files.len(), result: Ok(()), done: Some(Box::new(done)) };
         let flush = Arc::new(Flush { state: Mutex::new(state) });
         let mut queue = lock(&self.shared.queue);
@@ -105,6 +106,7 @@ impl FlushPool {
                 None => jobs.push_back(Job { file, waiters: vec![flush.clone()] }),
             }
         }
+
         let wanted = queue.waiting().saturating_sub(queue.idle);
         for _ in 0..wanted.min(THREADS - queue.threads) {
             if !self.start_thread() {
@@ -114,6 +116,7 @@ impl FlushPool {
         }
         let threads = queue.threads;
         drop(queue);
+
         self.shared.work.notify_all();
         if threads == 0 {
             // The system cannot start a thread, so this thread does the work itself.

@@ -109,7 +109,9 @@ impl<S> NodeHandle<S> {
         if !self.is_paused() {
             self.send(Event::Checkpoint);
         }
-        let ((confirm, confirmation), (end, ended)) = (oneshot::channel(), std::sync::mpsc::channel());
+
+        let (confirm, confirmation) = oneshot::channel();
+        let (end, ended) = std::sync::mpsc::channel();
         let _ = self.sender.send(NodeMessage::Freeze(confirm, ended));
         // A paused node reads the message only when it is resumed.
         Freeze { confirmation: (!self.is_paused()).then_some(confirmation), _end: end }

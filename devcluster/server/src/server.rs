@@ -179,6 +179,7 @@ impl<C: Core> NodeLoop<C> {
             if let Some(exit) = self.ended.take() {
                 return exit;
             }
+
             let now = Instant::now();
             let deadline = deadline.map_or(now + LONGEST_SLEEP, Clock::instant);
             let deadline = self.slow_links.next_due(&self.hub).map_or(deadline, |due| due.min(deadline));
@@ -188,6 +189,7 @@ impl<C: Core> NodeLoop<C> {
                 tokio::task::yield_now().await;
                 continue;
             }
+
             let deadline = deadline.min(now + LONGEST_SLEEP).into();
             if alarm.deadline() != deadline {
                 alarm.as_mut().reset(deadline);
@@ -206,6 +208,7 @@ impl<C: Core> NodeLoop<C> {
         while let Ok(message) = self.mailbox.inbox.try_recv() {
             self.handle_message(message);
         }
+
         let now = Clock::now();
         while let Some(event) = self.slow_links.next_event(&self.hub) {
             self.core.handle(event, now);
@@ -216,11 +219,13 @@ impl<C: Core> NodeLoop<C> {
                 self.core.handle(event, now);
             }
         }
+
         let mut deadline = self.core.next_deadline();
         if deadline.is_some_and(|deadline| deadline <= now.mono) {
             self.core.handle(Event::Tick, Clock::now());
             deadline = self.core.next_deadline();
         }
+
         while let Some(output) = self.slow_links.next_output(&self.hub) {
             self.perform(output);
         }
@@ -232,6 +237,7 @@ impl<C: Core> NodeLoop<C> {
         for channel in self.dirty.drain(..) {
             channel.write_turn(&self.hub);
         }
+
         let took = Clock::now().mono - now.mono;
         if took >= LOGGED_TURN {
             let seconds = took.as_secs_f64();
@@ -275,8 +281,9 @@ impl<C: Core> NodeLoop<C> {
             }
         };
         if let Some(certificate) = &loaded.certificate {
-            let (listener, subject, until) =
-                (&rules.listener, &certificate.subject, &certificate.valid_until);
+            let listener = &rules.listener;
+            let subject = &certificate.subject;
+            let until = &certificate.valid_until;
             (self.log)(
                 Level::Info,
                 &format!("listener {listener} uses certificate {subject:?}, valid until {until}"),

@@ -123,8 +123,10 @@ impl DeferredSyncs {
 
     fn sync(&self) {
         let mut pending = self.lock();
-        let (files, dirs) = (std::mem::take(&mut pending.files), std::mem::take(&mut pending.dirs));
+        let files = std::mem::take(&mut pending.files);
+        let dirs = std::mem::take(&mut pending.dirs);
         drop(pending);
+
         let disk = RealDisk::new(1);
         let files =
             files.into_iter().map(|path| (disk.open(&path, false).and_then(|file| file.sync()), path));

@@ -281,6 +281,7 @@ impl Channel {
             self.assemble(data, frames, hub)?;
             return self.count_login_bytes(frames.partial().unwrap_or(0), hub).map(|()| true);
         };
+
         let is_open = tls.decrypt(data, |decrypted| match decrypted {
             Decrypted::Data(data) => self.assemble(data, frames, hub),
             Decrypted::Established(subject) => {
@@ -320,7 +321,9 @@ impl Channel {
 
     /// Reports the cause to the node if the connection has not logged in.
     fn fail_login(&self, cause: String, hub: &Hub) {
-        if let (Owner::Inbound(conn), Some(_)) = (self.owner, self.login.get()) {
+        if let Owner::Inbound(conn) = self.owner
+            && self.login.get().is_some()
+        {
             hub.push(Event::LoginFailed { conn, cause });
         }
     }
@@ -381,10 +384,12 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
             }
             Phase::Broken => break End::Lost,
         }
+
         if channel.is_cut.get() {
             channel.changed.notified().await;
             continue;
         }
+
         let may_read = channel.may_read(frames.partial(), hub);
         channel.held_back.set(!may_read);
         if !may_read && !channel.is_at_own_limit(hub) {
@@ -423,6 +428,7 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
             }
         }
     };
+
     channel.release_all(hub);
     end
 }
@@ -437,9 +443,13 @@ fn read_some(
 ) -> Poll<io::Result<usize>> {
     let before = frames.partial();
     let is_plain = channel.login.get().is_none() && matches!(*channel.transport.borrow(), Transport::Plain);
-    let count = if let Some(mut room) = frames.room().filter(|_| is_plain) {
+    let count = if let Some(mut room) = frames.room()
+        && is_plain
+    {
         let count = ready!(pin!(read.read_buf(&mut room)).poll(cx))?;
-        frames.take_whole().into_iter().for_each(|frame| channel.received(frame, hub));
+        if let Some(frame) = frames.take_whole() {
+            channel.received(frame, hub);
+        }
         count
     } else {
         let mut scratch = hub.scratch.borrow_mut();
@@ -450,6 +460,7 @@ fn read_some(
             !buffer.filled().is_empty() && channel.receive(buffer.filled(), frames, hub).map_err(invalid)?;
         if is_open { buffer.filled().len() } else { 0 }
     };
+
     if count == 0 {
         return Poll::Ready(Ok(0));
     }

@@ -78,18 +78,22 @@ impl TlsSession {
         if !self.is_established {
             self.handshake_bytes += data.len();
         }
+
         while !data.is_empty() {
             let read = self.connection.read_tls(&mut data);
             let read = read.map_err(|_| "the client sent a TLS message that is too large".to_owned())?;
             let state = self.connection.process_new_packets().map_err(|error| self.fail(&error))?;
+
             if !self.is_established && !self.connection.is_handshaking() {
-                (self.is_established, self.handshake_bytes) = (true, 0);
+                self.is_established = true;
+                self.handshake_bytes = 0;
                 let certificate = self.connection.peer_certificates().and_then(<[_]>::first);
                 let subject = certificate.map(|certificate| {
                     distinguished_name(certificate).ok_or("cannot read the client certificate")
                 });
                 deliver(Decrypted::Established(subject.transpose()?))?;
             }
+
             let mut reader = self.connection.reader();
             while let Ok(chunk @ [_, ..]) = reader.fill_buf() {
                 let length = chunk.len();
