@@ -32,8 +32,10 @@ pub struct Refusals {
 impl Refusals {
     /// Describes a request with errors, unless they are ordinary or were just described many times.
     pub fn line(&mut self, node: NodeId, refused: ServedRequest) -> Option<String> {
-        let (api_key, now) = (refused.header.api_key, refused.received.mono);
+        let api_key = refused.header.api_key;
+        let now = refused.received.mono;
         let code = *refused.errors.iter().find(|code| is_notable(&refused, **code))?;
+
         if now > self.window_start + WINDOW {
             *self = Self { window_start: now, counts: BTreeMap::new() };
         }
@@ -42,6 +44,7 @@ impl Refusals {
         if *count > LINES_PER_WINDOW {
             return None;
         }
+
         let more = if *count == LINES_PER_WINDOW { " (more of these are left out for a second)" } else { "" };
         let client = refused.header.client_id.clone().unwrap_or_default();
         let line = format!(
@@ -75,16 +78,20 @@ fn errors(node: NodeId, mut refused: ServedRequest) -> String {
     if refused.response_bytes() > MAX_MESSAGE_BYTES {
         refused.response.clear();
     }
+
     // A message may repeat a secret, which only the request would reveal as one.
     let shows_messages = !refused.request.is_empty() || is_write(&refused);
     let mut errors = TraceLine::new(node, &refused, refused.received.mono, false).errors;
     errors.retain(|error| is_notable(&refused, ErrorCode(error.code)));
+
     let omitted = errors.len().saturating_sub(MAX_ITEMS);
     let mut parts = Vec::new();
     for error in errors.into_iter().take(MAX_ITEMS) {
         let mut part = error.name;
         part.extend(error.item.map(|item| format!(" for {item}")));
-        part.extend(error.message.filter(|_| shows_messages).map(|message| format!(" ({message})")));
+        if shows_messages {
+            part.extend(error.message.map(|message| format!(" ({message})")));
+        }
         part.extend(error.rule.map(|rule| format!(" because of fault rule {rule}")));
         parts.push(part);
     }

@@ -71,7 +71,7 @@ fn problems(served: &ServedRequest) -> impl Iterator<Item = (Problem, bool)> {
         let is_ordinary = ErrorKind::of(served.header.api_key, *code) == ErrorKind::Ordinary;
         (is_injected || !is_ordinary).then_some((Problem::Code(*code), is_injected))
     });
-    let closed = served.reason.as_deref().filter(|_| served.errors.is_empty());
+    let closed = if served.errors.is_empty() { served.reason.as_deref() } else { None };
     codes.chain(closed.map(|reason| (Problem::Closed(shortened(reason)), !served.faults.is_empty())))
 }
 
@@ -160,7 +160,9 @@ impl ErrorRun {
 
     fn finding(&self) -> Option<ClientFinding> {
         let (peak, injected) = self.reported?;
-        let (count, span) = (peak.count, seconds(peak.span));
+        let count = peak.count;
+        let span = seconds(peak.span);
+
         let requests =
             api_name(self.api_key).map_or_else(|| "connections".to_owned(), |api| format!("{api} requests"));
         let (result, advice) = match &self.problem {
@@ -178,6 +180,7 @@ impl ErrorRun {
         } else {
             advice
         };
+
         Some(ClientFinding {
             id: FindingKind::RepeatedError,
             evidence: format!("{count} {requests} in {span} {result}{resource}{by_rules}"),

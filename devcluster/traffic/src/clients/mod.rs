@@ -84,6 +84,7 @@ impl ClientTable {
         let (Some(conn), Some(client)) = (self.conns.get_mut(&key), self.clients.get_mut(&number)) else {
             return;
         };
+
         let mut amounts = Amounts {
             requests: 1,
             records: 0,
@@ -117,6 +118,7 @@ impl ClientTable {
             },
             _ => {}
         }
+
         client.last_seen = now;
         client.rates.add(now.mono, amounts);
         client.errors.add(served, now);
@@ -211,6 +213,7 @@ impl ClientTable {
         if conn.client.is_some() {
             return conn.client;
         }
+
         let api = ApiKey::try_from(served.header.api_key);
         if api == Ok(ApiKey::ApiVersions)
             && let Some(RequestKind::ApiVersions(request)) = served.decoded_request()
@@ -219,12 +222,14 @@ impl ClientTable {
             conn.software =
                 Some((shortened(&request.client_software_name), shortened(&request.client_software_version)));
         }
+
         let is_early =
             matches!(api, Ok(ApiKey::ApiVersions | ApiKey::SaslHandshake | ApiKey::SaslAuthenticate));
         if is_early && !errors::has_problem(served) && conn.early_requests.len() < MAX_EARLY_REQUESTS {
             conn.early_requests.push(served.header.api_key);
             return None;
         }
+
         let identity = ClientIdentity {
             client_id: shortened(served.header.client_id.as_deref().unwrap_or_default()),
             software: conn.software.take(),
@@ -234,13 +239,16 @@ impl ClientTable {
         let early_requests = std::mem::take(&mut conn.early_requests);
         let number = self.number_of(identity, served.received);
         self.conns.get_mut(&key)?.client = Some(number);
+
         let client = self.clients.get_mut(&number)?;
         client.connections += 1;
         client.rates.add(
             served.received.mono,
             Amounts { requests: early_requests.len() as u64, ..Amounts::default() },
         );
-        early_requests.into_iter().for_each(|api_key| *client.requests.entry(api_key).or_default() += 1);
+        for api_key in early_requests {
+            *client.requests.entry(api_key).or_default() += 1;
+        }
         Some(number)
     }
 
@@ -300,6 +308,7 @@ impl ClientTable {
         else {
             return;
         };
+
         let recent = |client: &ClientStats| client.producing.recent_single_uses(topic, now.mono);
         let is_single_use = |client: &&ClientStats| client.connections == 0 && recent(client) > 0;
         let Some(series) =
@@ -307,7 +316,9 @@ impl ClientTable {
         else {
             return;
         };
-        let (mut members, mut count) = (Vec::new(), 0);
+
+        let mut members = Vec::new();
+        let mut count = 0;
         for (number, client) in self.clients.iter().filter(|(_, client)| is_single_use(client)) {
             if client.identity == series {
                 count += recent(client);
@@ -319,11 +330,14 @@ impl ClientTable {
         if count < SINGLE_USE_PRODUCERS.count {
             return;
         }
+
         let members: Vec<ClientStats> =
             members.into_iter().filter_map(|number| self.remove(number)).collect();
         let number = self.number_of(series, now);
         if let Some(merged) = self.clients.get_mut(&number) {
-            members.iter().for_each(|member| merged.absorb(member, now));
+            for member in &members {
+                merged.absorb(member, now);
+            }
         }
     }
 }

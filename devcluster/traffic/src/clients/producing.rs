@@ -187,6 +187,7 @@ impl Producing {
                     .to_owned(),
             last_seen_ms: peak.last.wall_ms,
         });
+
         let risky = |id, records: RiskyRecords, how: &str, advice: &str| {
             (records.count > 0).then(|| ClientFinding {
                 id,
@@ -211,6 +212,7 @@ impl Producing {
             },
             "a retry can duplicate or reorder records; set enable.idempotence=true and acks=all",
         );
+
         [per_record, no_acks, no_idempotence].into_iter().flatten()
     }
 }

@@ -73,6 +73,7 @@ impl MemberEvent {
             ..0 => Some(Membership::Left),
             _ => Some(Membership::Alive),
         };
+
         let (group, membership, reason) = match request {
             RequestKind::JoinGroup(join) => {
                 let membership = match served.decoded_response()? {
@@ -91,6 +92,7 @@ impl MemberEvent {
                 Membership::Left,
                 leave.members.first().and_then(|member| member.reason.as_ref()),
             ),
+            // A classic heartbeat has no member epoch. Any positive one stands for a member that is alive.
             RequestKind::Heartbeat(beat) => (&beat.group_id, of_epoch(1)?, None),
             RequestKind::SyncGroup(sync) if is_removed => (&sync.group_id, Membership::Left, None),
             RequestKind::OffsetCommit(commit) if is_removed => (&commit.group_id, Membership::Left, None),
@@ -98,6 +100,7 @@ impl MemberEvent {
             RequestKind::StreamsGroupHeartbeat(beat) => (&beat.group_id, of_epoch(beat.member_epoch)?, None),
             _ => return None,
         };
+
         let reason = reason.filter(|reason| !reason.is_empty()).map(|reason| shortened(reason));
         let subscription = if let RequestKind::JoinGroup(join) = request { subscription(join) } else { None };
         Some(Self { group: shortened(group), membership, reason, subscription })
@@ -163,6 +166,7 @@ impl Rebalances {
             history.departure = None;
             return None;
         }
+
         let (pattern, peak, reason) = match membership {
             Membership::Alive => return None,
             Membership::Left => {
@@ -254,8 +258,10 @@ impl Pattern {
                 "subscribe once and not in the poll loop, and do not force rebalances",
             ),
         };
+
         let reason = reason.map(|reason| format!("; the client's reason: {reason}")).unwrap_or_default();
-        let (count, span) = (peak.count, seconds(peak.span));
+        let count = peak.count;
+        let span = seconds(peak.span);
         ClientFinding {
             id: FindingKind::RebalanceLoop,
             evidence: format!("group \"{group}\" rebalanced {count} times in {span} {cause}{reason}"),

@@ -95,11 +95,17 @@ impl TraceLine {
         let header = &served.header;
         let mut redactor =
             Redactor::new(&served.topic_names, served.listener == Listener::Broker, with_messages);
-        let request = served.decoded_request().map(|request| redactor.json(request.tree(header.api_version)));
-        let response =
-            served.decoded_response().map(|response| redactor.json(response.tree(header.api_version)));
-        let (request, response) = (request.unwrap_or_default(), response.unwrap_or_default());
-        let (api, has_header) = (api_name(header.api_key), header.api_version >= 0);
+        let request = served
+            .decoded_request()
+            .map(|request| redactor.json(request.tree(header.api_version)))
+            .unwrap_or_default();
+        let response = served
+            .decoded_response()
+            .map(|response| redactor.json(response.tree(header.api_version)))
+            .unwrap_or_default();
+
+        let api = api_name(header.api_key);
+        let has_header = header.api_version >= 0;
         let fault = |hit: &kr_node::FaultHit| TraceFault { rule: hit.rule, action: hit.action.to_string() };
         Self {
             timestamp_ms: served.received.wall_ms,

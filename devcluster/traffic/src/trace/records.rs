@@ -20,7 +20,9 @@ impl RecordBudget {
 
     /// Describes the batches of a partition. The header of the first one is always included.
     pub(super) fn json(&mut self, bytes: &[u8]) -> Value {
-        let (mut batches, mut count, mut is_truncated) = (Vec::new(), 0, false);
+        let mut batches = Vec::new();
+        let mut count = 0;
+        let mut is_truncated = false;
         for batch in Batches::new(bytes).map_while(Result::ok) {
             if !batch.header.attributes.is_control() {
                 count += i64::from(batch.header.count);

@@ -73,9 +73,12 @@ impl<'a> Redactor<'a> {
                 }
                 (_, value) => self.json(value),
             };
-            let topic = (name == "topic_id").then(|| self.topic_name(&value)).flatten();
+
+            let topic = if name == "topic_id" { self.topic_name(&value) } else { None };
             object.insert(name.to_owned(), value);
-            if let Some(topic) = topic.filter(|_| !object.contains_key("name")) {
+            if let Some(topic) = topic
+                && !object.contains_key("name")
+            {
                 object.insert("topic_name".to_owned(), topic.into());
             }
         }

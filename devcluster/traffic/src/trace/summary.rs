@@ -15,13 +15,18 @@ const SUMMARY_MAX_CHARS: usize = 400;
 
 /// Returns the summary of a request. A message that is missing is null.
 pub(super) fn summary(api_key: i16, request: &Value, response: &Value) -> String {
-    let (Ok(api), false) = (ApiKey::try_from(api_key), request.is_null()) else { return String::new() };
+    let Ok(api) = ApiKey::try_from(api_key) else { return String::new() };
+    if request.is_null() {
+        return String::new();
+    }
+
     let subject =
         [labelled("group", &request["group_id"]), labelled("transaction", &request["transactional_id"])];
     let (asked, mut result) = details(api, request, response);
     if response.is_null() || response["error_code"].as_i64().is_some_and(|code| code != 0) {
         result.clear();
     }
+
     let mut summary = joined([joined(subject, ", "), asked], ", ");
     if !result.is_empty() {
         summary = joined([summary, format!("-> {result}")], " ");
@@ -58,7 +63,7 @@ fn details(api: ApiKey, request: &Value, response: &Value) -> (String, String) {
         ApiKey::FindCoordinator => {
             let node = |item: &MessageItem<'_>| {
                 let is_coordinator = item.number("error_code") == Some(0);
-                item.number("node_id").filter(|_| is_coordinator).map(|id| format!("node {id}"))
+                if is_coordinator { item.number("node_id").map(|id| format!("node {id}")) } else { None }
             };
             (resources(request), listed(response, node))
         }
@@ -125,7 +130,8 @@ fn fetched(response: &Value) -> String {
 fn acknowledged(request: &Value) -> String {
     listed(request, |item| {
         let batches = item.fields.get("acknowledgement_batches")?.as_array()?;
-        let (first, last) = (&batches.first()?["first_offset"], &batches.last()?["last_offset"]);
+        let first = &batches.first()?["first_offset"];
+        let last = &batches.last()?["last_offset"];
         Some(format!("acknowledges {}@{first}-{last}", item.label()?))
     })
 }
