@@ -109,6 +109,7 @@ impl Client {
                 .with_permission_type(filter.permission.map_or(FILTER_ANY, Permission::to_wire))
         };
         let answer = self.ask(Route::Any, what, build).await?;
+
         let mut acls = Vec::new();
         for resource in answer.response.resources {
             acls.extend(resource.acls.iter().map(|acl| Acl {

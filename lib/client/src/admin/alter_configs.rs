@@ -170,6 +170,7 @@ impl Client {
                     .with_configs(edits.iter().map(ConfigEdit::to_wire).collect())
             })
             .collect();
+
         let build = |_| {
             IncrementalAlterConfigsRequest::default()
                 .with_resources(resources.clone())
@@ -177,6 +178,7 @@ impl Client {
         };
         let route = broker.map_or(Route::Controller, Route::Broker);
         let answer = self.ask(route, &what, build).await?;
+
         let responses = answer.response.responses.iter();
         let responses: BTreeMap<_, _> =
             responses.map(|r| ((r.resource_type, r.resource_name.as_str()), r)).collect();

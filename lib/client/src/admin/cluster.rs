@@ -78,7 +78,8 @@ impl Client {
 
     /// Returns the broker that is most likely to answer at once.
     pub fn nearest_broker(&self) -> Option<NodeId> {
-        let (addresses, view) = (self.addresses_to_ask(ConnectionUse::Control, None), self.view());
+        let addresses = self.addresses_to_ask(ConnectionUse::Control, None);
+        let view = self.view();
         addresses
             .iter()
             .find_map(|address| Some(view.brokers().find(|broker| broker.address == *address)?.id))

@@ -186,14 +186,16 @@ impl Client {
         let mut described = BTreeMap::new();
         for requests in by_route(targets).chunks(REQUESTS_AT_ONCE) {
             let asked = requests.iter().map(|(route, targets)| {
-                let (client, route, targets) =
-                    (self.clone(), *route, Vec::from_iter(targets.iter().copied().cloned()));
+                let client = self.clone();
+                let route = *route;
+                let targets = Vec::from_iter(targets.iter().copied().cloned());
                 async move { client.describe_configs_at(route, targets, detail).await }
             });
             for answer in all_results(asked.collect()).await {
                 described.extend(answer?);
             }
         }
+
         let result = |target: &ConfigTarget| {
             (target.clone(), described.remove(target).unwrap_or_else(|| Err(missing_in_response(target))))
         };
@@ -220,6 +222,7 @@ impl Client {
                 .with_include_synonyms(detail.synonyms)
                 .with_include_documentation(detail.documentation && version >= 3)
         };
+
         // Temporary errors are retried only if there is a single resource.
         let check = |response: &DescribeConfigsResponse| match response.results.as_slice() {
             [one] => check_code(what.clone(), one.error_code, one.error_message.as_ref()),
@@ -229,6 +232,7 @@ impl Client {
             (Err(error), [one]) => return Ok(vec![(one.clone(), Err(error))]),
             (answered, _) => answered?,
         };
+
         let asked: BTreeMap<_, _> = targets.iter().map(|target| (target.resource(), target)).collect();
         let described = answer.response.results.into_iter().filter_map(|result| {
             let target = *asked.get(&(result.resource_type, result.resource_name.as_str().to_owned()))?;

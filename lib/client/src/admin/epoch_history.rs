@@ -68,7 +68,7 @@ impl EpochWalk {
 
     /// Returns the epoch to request next, or `None` if the search is complete.
     pub fn question(&self) -> Option<LeaderEpoch> {
-        self.next.filter(|_| self.left > 0)
+        if self.left > 0 { self.next } else { None }
     }
 
     /// Processes a response. `None` means that the broker knows no such epoch.
@@ -80,6 +80,7 @@ impl EpochWalk {
                 newer.start = Some(at);
             }
         };
+
         // There is nothing below the first epoch. In this case, a broker returns the requested epoch and the start of
         // the first one.
         let Some(found) = answer.filter(|found| found.epoch <= asked && found.end > self.log_start) else {
@@ -88,6 +89,7 @@ impl EpochWalk {
             return;
         };
         begin(&mut self.history, found.end);
+
         // `LeaderEpochFileCache#assign` removes an empty epoch when a newer one begins. If an older epoch seems to be
         // empty, the broker has found nothing below it, because the start of the log has moved during the search.
         if self.history.steps.len() > 1 && self.history.steps.pop_if(|older| found.end >= older.end).is_some()
@@ -95,6 +97,7 @@ impl EpochWalk {
             self.history.is_complete = true;
             return;
         }
+
         self.history.steps.push(EpochStep { epoch: found.epoch, start: None, end: found.end });
         match found.epoch.0.checked_sub(1).and_then(LeaderEpoch::from_wire) {
             Some(lower) => self.next = Some(lower),

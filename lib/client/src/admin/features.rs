@@ -30,6 +30,7 @@ impl Client {
         if validate_only {
             self.require::<UpdateFeaturesRequest>(1).await?;
         }
+
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
         let build = |version| {
             let update = |(name, level, kind): &(String, i16, UpgradeType)| {
@@ -45,6 +46,7 @@ impl Client {
                 .with_feature_updates(updates.iter().map(update).collect())
                 .with_validate_only(validate_only)
         };
+
         self.request(Route::Controller, what, build, |response| {
             response.results.iter().try_for_each(|result| {
                 let what = format!("change feature {}", result.feature.as_str());

@@ -124,6 +124,7 @@ impl Client {
             }
             Err(error) => (Vec::new(), vec![(String::new(), error)]),
         };
+
         let of_unlisted = match failures.first() {
             Some((_, error)) if error.is_unsupported() => TransactionVerdict::Unknown(
                 "this cluster does not list the transactions of its coordinators".to_owned(),
@@ -133,6 +134,7 @@ impl Client {
         };
         failures.retain(|(_, error)| !error.is_unsupported());
         found.failures.extend(failures);
+
         let mut known = BTreeMap::new();
         for listing in listings {
             let described = match self.describe_transaction(&listing.id).await {
@@ -147,6 +149,7 @@ impl Client {
             };
             known.insert(listing.producer_id, (listing.id, described));
         }
+
         for open in &mut found.transactions {
             let known = known.get(&open.producer.id);
             open.transactional_id = known.map(|(id, _)| id.clone());

@@ -34,9 +34,13 @@ impl Client {
                 |result: &Result<T, Error>| result.as_ref().is_err_and(|error| is_retriable(error, attempt));
             let open: Vec<_> =
                 results.iter().filter(|(_, result)| is_open(result)).map(|(name, _)| name.clone()).collect();
-            let last = open.iter().fold(None, |_, partition| results.remove(partition)?.err());
+            let mut last_error = None;
+            for partition in &open {
+                last_error = results.remove(partition).and_then(Result::err);
+            }
             done.append(&mut results);
-            let Some(error) = last else { break };
+
+            let Some(error) = last_error else { break };
             left.retain(|partition, _| !done.contains_key(partition));
             if let Err(error) = tries.again(error, Route::Any).await {
                 let reason = error.to_string();
@@ -46,6 +50,7 @@ impl Client {
                 }));
                 break;
             }
+
             let names: Vec<&str> = left.keys().map(|partition| &*partition.topic).collect();
             if let Err(error) = self.refresh(Topics::Named(&names), tries.wait()).await {
                 tracing::debug!(%error, "the metadata did not change");
@@ -68,7 +73,8 @@ impl Client {
         let mut by_leader: BTreeMap<NodeId, Vec<(TopicPartition, V)>> = BTreeMap::new();
         let mut leaderless = Vec::new();
         {
-            let (view, mut topic) = (self.view(), None::<&Topic>);
+            let view = self.view();
+            let mut topic: Option<&Topic> = None;
             for (name, value) in partitions {
                 topic = topic.filter(|topic| *topic.name == *name.topic).or_else(|| view.topic(&name.topic));
                 match topic.and_then(|topic| topic.partition(name.partition)?.leader) {
@@ -77,6 +83,7 @@ impl Client {
                 }
             }
         }
+
         results.extend(leaderless.into_iter().map(|name| (name.clone(), Err(no_leader(&name)))));
         let asked = by_leader.into_iter().map(|(leader, partitions)| ask(self.clone(), leader, partitions));
         results.extend(all_results(asked.collect()).await.into_iter().flatten());

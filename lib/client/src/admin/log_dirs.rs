@@ -60,7 +60,8 @@ impl Client {
     /// absent, all are returned.
     pub async fn describe_log_dirs(&self, brokers: &[NodeId], topics: Option<&[String]>) -> LogDirs {
         let asked = brokers.iter().map(|broker| {
-            let (client, broker) = (self.clone(), *broker);
+            let client = self.clone();
+            let broker = *broker;
             let topics = topics.map(<[String]>::to_vec);
             async move { (broker, client.log_dirs_of(broker, topics.as_deref()).await) }
         });

@@ -72,12 +72,14 @@ impl Client {
             let what = "follow the metadata log".to_owned();
             return Err(Error::Records { what, reason: "the quorum has no leader".to_owned() });
         };
+
         let node = status.nodes.iter().find(|node| node.id == id);
         let listed = node.and_then(|node| node.listeners.first()).map(|(_, address)| address.clone());
         let known = || {
-            let view = self.view();
-            let controller = view.broker(id).filter(|_| self.options().controllers);
-            controller.map(|controller| controller.address.clone())
+            if !self.options().controllers {
+                return None;
+            }
+            self.view().broker(id).map(|controller| controller.address.clone())
         };
         match listed.or_else(known) {
             Some(address) => Ok(MetadataLeader { address, epoch }),
@@ -156,12 +158,16 @@ impl Client {
             CopyStart::Snapshot(id, bytes) => (id.end_offset, id.epoch, Some((id, bytes))),
             CopyStart::Log(from, epoch) => (from, epoch, None),
         };
+
         let mut follow = MetadataFollower::new(leader.epoch, from, epoch);
-        let (mut copied, mut bytes, mut leaders) = (Vec::new(), 0, 0);
+        let mut copied = Vec::new();
+        let mut bytes = 0;
+        let mut leader_changes = 0;
         let failed = |reason: &str| Error::Records {
             what: "copy the metadata log".to_owned(),
             reason: reason.to_owned(),
         };
+
         loop {
             let answer = self.read_metadata_log(&leader.address, &follow.wanted()).await?;
             match follow.take(answer) {
@@ -176,8 +182,8 @@ impl Client {
                     }
                 }
                 FollowResult::Moved(answer) => {
-                    leaders += 1;
-                    if leaders > LEADERS {
+                    leader_changes += 1;
+                    if leader_changes > LEADERS {
                         return Err(failed("its leader keeps changing"));
                     }
                     leader = match MetadataLeader::of(&answer) {

@@ -157,8 +157,10 @@ impl Client {
                 .with_max_bytes(max_bytes)
                 .with_topics(vec![topic])
         };
+
         let wait = self.options().request_timeout;
         let response = self.once(Route::At(controller), ConnectionUse::Fetch, wait, build).await?.response;
+
         let what = format!("read a snapshot of the metadata from {controller}");
         check_code(what.clone(), response.error_code, None)?;
         let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
@@ -216,6 +218,7 @@ fn answer(
         }
         code => return Err(Error::broker(what, code, None)),
     }
+
     Ok(match (partition.snapshot_id, partition.diverging_epoch) {
         (Some(id), _) => MetadataLogResponse::Snapshot { id, log_start },
         (None, Some(end)) => MetadataLogResponse::Diverged(end),

@@ -132,9 +132,11 @@ impl Client {
     async fn registered_controllers(&self, voters: &[QuorumNode]) -> Option<Vec<ClusterNode>> {
         let mut asked = TaskSet::new();
         for (_, address) in voters.iter().flat_map(|voter| &voter.listeners) {
-            let (client, address) = (self.clone(), address.clone());
+            let client = self.clone();
+            let address = address.clone();
             asked.spawn(async move { client.controllers_at(&address).await });
         }
+
         let answered = async {
             while let Some(answer) = asked.join_next().await {
                 match answer {
@@ -167,13 +169,16 @@ impl Client {
                 (_, Some(address)) if !node.is_ghost() => address.clone(),
                 _ => return None,
             };
-            let (client, id) = (self.clone(), node.id);
+
+            let client = self.clone();
+            let id = node.id;
             Some(async move {
                 let wait = client.patience(CONTROLLER_WAIT);
                 let answered = tokio::time::timeout(wait, client.node_versions(Route::At(&address))).await;
                 (id, answered.ok().and_then(Result::ok).map(|versions| versions.features))
             })
         });
+
         let mut found: BTreeMap<NodeId, Option<Vec<Feature>>> =
             all_results(asked.collect()).await.into_iter().collect();
         for node in nodes {
@@ -192,6 +197,7 @@ fn merge(
     for broker in brokers {
         nodes.entry(broker.id).or_insert_with(|| Node::of(broker.id)).broker = Some(broker.clone());
     }
+
     if let Some(quorum) = quorum {
         for (replicas, part) in
             [(&quorum.observers, QuorumRole::Observer), (&quorum.voters, QuorumRole::Voter)]
@@ -209,6 +215,7 @@ fn merge(
             }
         }
     }
+
     for controller in controllers.unwrap_or_default() {
         let node = nodes.entry(controller.id).or_insert_with(|| Node::of(controller.id));
         node.is_registered_controller = Some(true);

@@ -217,9 +217,11 @@ impl Client {
                 return found;
             }
         }
+
         let build = |_| request(&partitions, asker);
         let answered =
             self.once::<ListOffsetsRequest>(Route::Broker(broker), ConnectionUse::Control, wait, build).await;
+
         match answered {
             Ok(answer) => {
                 let topics = answer.response.topics;
@@ -244,14 +246,15 @@ impl Client {
             }
             Err(error) => {
                 // The leader is down or cannot be used, which affects all of its partitions.
-                let stays = error.code().is_none() && retry::after(&error, 0) == RetryDecision::GiveUp;
+                let is_permanent = error.code().is_none() && retry::after(&error, 0) == RetryDecision::GiveUp;
                 let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
                 let reason = error.to_string();
                 for (partition, _) in partitions {
                     let what = error_subject(&partition);
-                    let refusal = match stays {
-                        true => Error::Records { what, reason: reason.clone() },
-                        false => Error::broker(what, code, Some(&reason)),
+                    let refusal = if is_permanent {
+                        Error::Records { what, reason: reason.clone() }
+                    } else {
+                        Error::broker(what, code, Some(&reason))
                     };
                     found.push((partition, Err(refusal)));
                 }

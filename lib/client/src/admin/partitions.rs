@@ -43,6 +43,7 @@ impl Client {
         if election == Election::Unclean {
             self.require::<ElectLeadersRequest>(1).await?;
         }
+
         let topics = partitions.map(|partitions| {
             topics_of(
                 partitions.iter().map(|topic_partition| (topic_partition, topic_partition.partition.0)),
@@ -59,6 +60,7 @@ impl Client {
             }
         };
         let answer = self.ask(Route::Controller, what, build).await?;
+
         let results = answer.response.replica_election_results;
         let results = by_partition(results, |t| (t.topic, t.partition_result), |p| p.partition_id);
         let result = |(topic_partition, result): (TopicPartition, PartitionElectionResult)| {
@@ -103,6 +105,7 @@ impl Client {
         let build =
             |_| DeleteRecordsRequest::default().with_topics(topics.clone()).with_timeout_ms(timeout_ms);
         let answered = self.ask(Route::Broker(leader), &what, build).await;
+
         let mut results = PartitionResult::new();
         match answered {
             Ok(answer) => {

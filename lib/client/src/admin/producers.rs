@@ -45,9 +45,12 @@ impl Client {
         let no_leader = |partition: &TopicPartition| {
             Error::broker(error_subject(partition), ErrorCode::LEADER_NOT_AVAILABLE, None)
         };
-        let results = match broker.filter(|_| !partitions.is_empty()) {
-            Some(broker) => self.clone().producers_on(broker, topic_partitions.collect()).await,
-            None => self.ask_each_leader(topic_partitions, no_leader, Self::producers_on).await,
+
+        let results = match broker {
+            Some(broker) if !partitions.is_empty() => {
+                self.clone().producers_on(broker, topic_partitions.collect()).await
+            }
+            _ => self.ask_each_leader(topic_partitions, no_leader, Self::producers_on).await,
         };
         self.note_denials("producers", results.values());
         results
@@ -65,6 +68,7 @@ impl Client {
         let build = |_| DescribeProducersRequest::default().with_topics(topics.clone());
         let call = format!("list the producers of partitions on broker {broker}");
         let answered = self.ask(Route::Broker(broker), &call, build).await;
+
         let mut results = PartitionResult::new();
         let failure = match answered {
             Ok(answer) => {
@@ -84,6 +88,7 @@ impl Client {
             }
             Err(error) => Some(error),
         };
+
         for (topic_partition, ()) in partitions {
             let what = error_subject(&topic_partition);
             results.entry(topic_partition).or_insert_with(|| match &failure {

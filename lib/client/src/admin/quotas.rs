@@ -56,6 +56,7 @@ impl Client {
                 .with_entity(entity.0.iter().map(part).collect())
                 .with_ops(edits.iter().map(edit).collect())
         };
+
         let build = |_| {
             AlterClientQuotasRequest::default()
                 .with_entries(changes.iter().map(entry).collect())
@@ -66,6 +67,7 @@ impl Client {
                 fail_if_temporary(what, response.entries.iter().map(|entry| entry.error_code))
             })
             .await?;
+
         let result = |entry: &kr_wire::messages::alter_client_quotas_response::EntryData| {
             let parts = entry.entity.iter().map(|part| {
                 (

@@ -83,12 +83,14 @@ impl Client {
         let topics = topics_of(partitions, |name, partitions| {
             ReassignableTopic::default().with_name(name).with_partitions(partitions)
         });
+
         let build = |_| {
             AlterPartitionReassignmentsRequest::default()
                 .with_timeout_ms(timeout_ms)
                 .with_topics(topics.clone())
         };
         let answer = self.ask(Route::Controller, what, build).await?;
+
         let results = answer.response.responses;
         let results = by_partition(results, |t| (t.name, t.partitions), |p| p.partition_index);
         let result = |(name, result): (TopicPartition, ReassignablePartitionResponse)| {
@@ -96,6 +98,7 @@ impl Client {
             (name, check_code(what, result.error_code, result.error_message.as_ref()))
         };
         let mut results: BTreeMap<_, _> = results.map(result).collect();
+
         for name in wanted.keys() {
             results.entry(name.clone()).or_insert_with(|| {
                 let reason = "the response does not contain it".to_owned();

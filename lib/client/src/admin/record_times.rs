@@ -75,6 +75,7 @@ impl Client {
         let mut times = RecordTimes::new();
         let mut alone: Vec<TopicPartition> = Vec::new();
         self.learn_topics(left.keys()).await;
+
         for _ in 0..ROUNDS {
             if left.is_empty() {
                 break;
@@ -91,6 +92,7 @@ impl Client {
             }
             left.retain(|topic_partition, _| !times.contains_key(topic_partition));
         }
+
         for topic_partition in left.into_keys() {
             let what = format!("read {topic_partition}");
             let reason = format!("no record within {ROUNDS} fetches");
@@ -124,12 +126,14 @@ impl Client {
                 by_leader.entry(leader).or_default().push(wanted);
             }
         }
+
         let many = by_leader.into_iter().flat_map(|(leader, wanted)| {
             let parts: Vec<Vec<FetchRange>> =
                 wanted.chunks(PARTITIONS_PER_FETCH).map(<[FetchRange]>::to_vec).collect();
             parts.into_iter().map(move |part| (leader, part))
         });
         let single = single.into_iter().map(|(leader, one)| (leader, vec![one]));
+
         let asked = many.chain(single).map(|(leader, wanted)| {
             let client = self.clone();
             let options = ConsumerOptions {
@@ -187,17 +191,16 @@ fn next_step(
             None,
         )));
     }
+
     let Some(bytes) = answer.records.as_ref().filter(|bytes| !bytes.is_empty()) else {
         let end = answer.last_stable_offset.or(answer.high_watermark);
         let is_behind = end.is_some_and(|end| from < end);
         // If a response is full, the remaining partitions are empty.
         return if is_behind && !is_alone { Step::Alone } else { Step::Done(Ok(None)) };
     };
-    match first_record(
-        bytes,
-        from,
-        AbortedProducers::new(answer.aborted_transactions.as_deref().unwrap_or_default()),
-    ) {
+
+    let aborted = AbortedProducers::new(answer.aborted_transactions.as_deref().unwrap_or_default());
+    match first_record(bytes, from, aborted) {
         Err(error) => {
             let what = format!("read {topic_partition} at offset {from}");
             Step::Done(Err(Error::Records { what, reason: error.to_string() }))

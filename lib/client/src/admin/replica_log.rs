@@ -65,9 +65,15 @@ impl Client {
     ) -> Result<BTreeMap<TopicPartition, Result<ReplicaLogPart, Error>>, Error> {
         let connection = self.reach(Route::Broker(broker), ConnectionUse::Fetch).await?;
         let version = connection.choose(FETCH, "Fetch")?.min(BY_NAME);
+
         let partitions = wanted.iter().map(|ReplicaLogRequest { topic_partition, from, max_bytes }| {
-            let (index, fetch_offset, max_bytes) = (topic_partition.partition, *from, *max_bytes);
-            (topic_partition, FetchPartition { index, fetch_offset, max_bytes, ..FetchPartition::default() })
+            let partition = FetchPartition {
+                index: topic_partition.partition,
+                fetch_offset: *from,
+                max_bytes: *max_bytes,
+                ..FetchPartition::default()
+            };
+            (topic_partition, partition)
         });
         let request = FetchRequest {
             replica: Some(FetchReplica { id: DEBUGGING_REPLICA_ID, epoch: None }),
@@ -80,6 +86,7 @@ impl Client {
             }),
             ..FetchRequest::default()
         };
+
         let wait = self.options().request_timeout;
         let what = format!("read the logs of broker {broker}");
         let mut tries = 0..THROTTLED_TRIES;
@@ -96,6 +103,7 @@ impl Client {
             tokio::time::sleep(pause).await;
         };
         response.error.ok().map_err(|code: ErrorCode| Error::broker(what, code, None))?;
+
         let mut parts = BTreeMap::new();
         for topic in response.topics {
             let TopicRef::Name(name) = &topic.topic else { continue };

@@ -73,6 +73,7 @@ impl Client {
         if owner.is_some() {
             self.require::<CreateDelegationTokenRequest>(3).await?;
         }
+
         let renewer = |principal: &Principal| {
             CreatableRenewers::default()
                 .with_principal_type(wire_text(&principal.kind))
@@ -91,7 +92,9 @@ impl Client {
                 .with_owner_principal_name(owner.map(|owner| wire_text(&owner.name)))
         };
         let answer = self.ask(Route::Controller, what, build).await?;
-        let (response, version) = (answer.response, answer.version);
+
+        let response = answer.response;
+        let version = answer.version;
         Ok(DelegationToken {
             id: response.token_id.as_str().to_owned(),
             hmac: response.hmac,
@@ -117,6 +120,7 @@ impl Client {
         let owners: Option<Vec<_>> = owners.map(|owners| owners.iter().map(owner).collect());
         let build = |_| DescribeDelegationTokenRequest::default().with_owners(owners.clone());
         let answer = self.ask(Route::Any, what, build).await?;
+
         let version = answer.version;
         let tokens = answer.response.tokens.into_iter().map(|token| DelegationToken {
             id: token.token_id.as_str().to_owned(),

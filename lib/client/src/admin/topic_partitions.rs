@@ -41,12 +41,14 @@ impl Client {
         if versions.range(DescribeTopicPartitionsRequest::KEY).is_none() || topics.is_empty() {
             return Ok(None);
         }
+
         // The broker returns topics in the order of their names, and the cursor refers to that order.
         let mut names = topics.to_vec();
         names.sort_unstable();
         names.dedup();
         let topic = |name: &&str| TopicRequest::default().with_name(TopicName(wire_text(name)));
         let wanted: Vec<TopicRequest> = names.iter().map(topic).collect();
+
         let mut found = BTreeMap::new();
         let mut cursor: Option<Cursor> = None;
         loop {
@@ -65,6 +67,7 @@ impl Client {
                     found.insert(topic_partition, eligible(partition));
                 }
             }
+
             let next = response.next_cursor.map(|next| {
                 Cursor::default().with_topic_name(next.topic_name).with_partition_index(next.partition_index)
             });

@@ -160,6 +160,7 @@ impl Client {
                         continue;
                     }
                 };
+
                 let described = |name: &&str| {
                     let known = self.view().topic(name).cloned();
                     let code = failed.get(*name).copied().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
@@ -168,6 +169,7 @@ impl Client {
                     ((*name).to_owned(), result)
                 };
                 let results: TopicResult<Topic> = names.iter().map(described).collect();
+
                 let may_appear = |(_, result): &(String, Result<Topic, Error>)| {
                     let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
                     matches!(result, Err(error) if error.code() == Some(unknown)
@@ -241,6 +243,7 @@ impl Client {
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
         let by_name: BTreeMap<&String, &NewTopic> = topics.iter().map(|topic| (&topic.name, topic)).collect();
         let largest = topics.iter().map(NewTopic::records).max().unwrap_or(1);
+
         self.change_topics(
             what,
             topics.iter().map(|topic| topic.name.clone()).collect(),
@@ -255,6 +258,7 @@ impl Client {
                         .with_validate_only(validate_only)
                 };
                 let answer = self.once(Route::Controller, ConnectionUse::Control, wait, build).await?;
+
                 let version = answer.version;
                 let results = answer.response.topics.into_iter().map(|result| {
                     let name = result.name.as_str().to_owned();
@@ -310,9 +314,11 @@ impl Client {
         let described = self.describe_topics(&names).await.unwrap_or_default();
         let topics: Vec<Topic> = described.into_iter().filter_map(|(_, topic)| topic.ok()).collect();
         let reassignments = self.reassignments_of(&topics).await;
+
         let refusal = |topic: &NewPartitions| {
             let moving = reassignments.of(&topic.name, PartitionId(0))?;
-            let (listed, target) = (moving.replicas.len(), moving.target().len());
+            let listed = moving.replicas.len();
+            let target = moving.target().len();
             let is_assigned = topic.assignments.first().is_some_and(|replicas| replicas.len() == listed);
             (listed != target && !is_assigned).then(|| {
                 let reason = format!(
@@ -409,30 +415,32 @@ impl Client {
         let mut done: BTreeMap<String, Result<T, Error>> = BTreeMap::new();
         let mut attempt = 0;
         loop {
-            let mut moment = None;
+            let mut error_to_retry = None;
             match ask(&left, tries.wait()).await {
                 Ok(results) => {
                     let asked: BTreeSet<&String> = left.iter().collect();
                     for (name, result) in results.into_iter().filter(|(name, _)| asked.contains(name)) {
                         match result {
-                            Err(error) if is_temporary(&error, attempt) => moment = Some(error),
+                            Err(error) if is_temporary(&error, attempt) => error_to_retry = Some(error),
                             Err(error) if attempt > 0 => {
                                 drop(done.insert(name, Err(interpret_after_retry(error))))
                             }
                             result => drop(done.insert(name, result)),
                         }
                     }
+
                     left.retain(|name| !done.contains_key(name));
                     // If the response omits a topic, requesting it again would never end.
-                    if moment.is_none() {
+                    if error_to_retry.is_none() {
                         for name in left.drain(..) {
                             done.insert(name.clone(), Err(missing_in_response(what, &name)));
                         }
                     }
                 }
-                Err(error) => moment = Some(error),
+                Err(error) => error_to_retry = Some(error),
             }
-            let Some(error) = moment else { break };
+
+            let Some(error) = error_to_retry else { break };
             attempt += 1;
             if let Err(error) = tries.again(error, Route::Controller).await {
                 if done.is_empty() {
@@ -442,6 +450,7 @@ impl Client {
                 break;
             }
         }
+
         Ok(names.into_iter().filter_map(|name| done.remove(&name).map(|result| (name, result))).collect())
     }
 }
@@ -509,10 +518,13 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
             .with_partition_index(PartitionId(partition).0)
             .with_broker_ids(nodes.iter().map(|node| BrokerId(node.0)).collect())
     });
+
+    let partitions = if is_manual { None } else { topic.partitions };
+    let replication_factor = if is_manual { None } else { topic.replication_factor };
     CreatableTopic::default()
         .with_name(TopicName(wire_text(&topic.name)))
-        .with_num_partitions(topic.partitions.filter(|_| !is_manual).unwrap_or(-1))
-        .with_replication_factor(topic.replication_factor.filter(|_| !is_manual).unwrap_or(-1))
+        .with_num_partitions(partitions.unwrap_or(-1))
+        .with_replication_factor(replication_factor.unwrap_or(-1))
         .with_assignments(assignments.collect())
         .with_configs(configs.collect())
 }

@@ -85,11 +85,14 @@ impl Client {
         if filter.longer_than_ms.is_some() {
             self.require::<ListTransactionsRequest>(1).await?;
         }
+
         let brokers: Vec<NodeId> = self.view().brokers().map(|broker| broker.id).collect();
         let asked = brokers.into_iter().map(|broker| {
-            let (client, filter) = (self.clone(), filter.clone());
+            let client = self.clone();
+            let filter = filter.clone();
             async move { (broker, client.transactions_on(broker, &filter).await) }
         });
+
         let mut listed = ListedTransactions::default();
         let (answers, _) = tokio::join!(all_results(asked.collect()), self.hidden(Listing::TransactionalIds));
         for (broker, found) in answers {
@@ -110,12 +113,14 @@ impl Client {
     ) -> Result<Vec<TransactionListing>, Error> {
         let what = format!("list the transactions of broker {broker}");
         let build = |version| {
+            let longer_than_ms = if version >= 1 { filter.longer_than_ms } else { None };
             let request = ListTransactionsRequest::default()
                 .with_state_filters(filter.states.iter().map(|state| wire_text(state)).collect())
                 .with_producer_id_filters(filter.producer_ids.iter().map(|id| ProducerId(*id)).collect())
-                .with_duration_filter(filter.longer_than_ms.filter(|_| version >= 1).unwrap_or(-1));
+                .with_duration_filter(longer_than_ms.unwrap_or(-1));
             request.with_transactional_id_pattern(None)
         };
+
         let answer = self
             .request(Route::Broker(broker), &what, build, |response| {
                 if let Some(state) = response.unknown_state_filters.first() {
@@ -126,6 +131,7 @@ impl Client {
             })
             .await?;
         self.check_shared_address(broker).await?;
+
         let listing =
             |state: kr_wire::messages::list_transactions_response::TransactionState| TransactionListing {
                 id: state.transactional_id.0.as_str().to_owned(),
@@ -167,6 +173,7 @@ impl Client {
         for listing in listed {
             ids.entry(listing.coordinator).or_default().push(TransactionalId(wire_text(&listing.id)));
         }
+
         let asked = ids.into_iter().map(|(broker, ids)| {
             let client = self.clone();
             async move {
@@ -175,7 +182,9 @@ impl Client {
                 (broker, client.ask(Route::Broker(broker), &what, build).await)
             }
         });
-        let (mut described, mut failures) = (BTreeMap::new(), Vec::new());
+
+        let mut described = BTreeMap::new();
+        let mut failures = Vec::new();
         for (broker, answer) in all_results(asked.collect()).await {
             match answer {
                 Ok(answer) => {
@@ -226,6 +235,7 @@ impl Client {
             .with_topics(vec![topic])
             // Without an earlier marker of this producer in the partition, no coordinator epoch is known.
             .with_coordinator_epoch(producer.coordinator_epoch.unwrap_or(0));
+
         let build = |_| WriteTxnMarkersRequest::default().with_markers(vec![marker.clone()]);
         self.request(
             Route::Leader(&topic_partition.topic, topic_partition.partition),

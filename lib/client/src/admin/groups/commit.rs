@@ -77,12 +77,14 @@ impl Client {
                 .with_generation_id_or_member_epoch(-1)
                 .with_topics(topics)
         };
+
         let check = |response: &OffsetCommitResponse| {
             let mut codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
             let moved = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
             check_code(what.clone(), moved.unwrap_or(0), None)
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
+
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
         let codes: BTreeMap<_, _> =
             results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect();

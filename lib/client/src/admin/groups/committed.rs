@@ -107,12 +107,19 @@ impl Client {
             OffsetFetchRequest::default().with_groups(groups).with_require_stable(is_stable)
         };
         let (_, response) = self.ask_node(node, build).await?;
+
         let fetched = |group: OffsetFetchResponseGroup| {
             let id = group.group_id.as_str().to_owned();
             let found = by_partition(group.topics, |t| (t.name, t.partitions), |p| p.partition_index);
             let offsets = found.filter_map(|(partition, p)| {
-                let (epoch, metadata) = (p.committed_leader_epoch, p.metadata);
-                committed(&id, partition, p.error_code, p.committed_offset, epoch, metadata)
+                committed(
+                    &id,
+                    partition,
+                    p.error_code,
+                    p.committed_offset,
+                    p.committed_leader_epoch,
+                    p.metadata,
+                )
             });
             let outcome =
                 check_code(error_subject(&id), group.error_code, None).and_then(|()| offsets.collect());

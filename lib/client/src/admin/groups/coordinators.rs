@@ -49,6 +49,7 @@ impl Client {
         let mut left: BTreeSet<String> = groups.iter().cloned().collect();
         let mut outcomes = PerGroup::new();
         let mut tries = RetryLoop::new(self, what);
+
         for attempt in 0.. {
             let mut last = None;
             for (group, outcome) in self.ask_once(&left, &ask).await {
@@ -60,6 +61,7 @@ impl Client {
                     }
                 }
             }
+
             let Some((_, error)) = last else { break };
             if let Err(error) = tries.again(error, Route::Any).await {
                 let repeated = left.into_iter().map(|group| (group, Err(repeat(&error, what))));
@@ -101,6 +103,7 @@ impl Client {
                 }
             }
         }
+
         let chunks = by_coordinator.into_iter().flat_map(|(node, groups)| {
             let chunks: Vec<Vec<String>> =
                 groups.chunks(GROUPS_PER_REQUEST).map(<[String]>::to_vec).collect();
@@ -114,6 +117,7 @@ impl Client {
             let answer = ask(self.clone(), node, groups.clone());
             asked.spawn(async move { (groups, answer.await) });
         }
+
         while let Some(answered) = asked.join_next().await {
             record_response(&mut outcomes, Some(answered));
         }
@@ -126,6 +130,7 @@ impl Client {
             // Concurrent calls about the same groups share one lookup. A failing one must not delay the others for long.
             let _turn =
                 timeout(silence::response_wait(self.options()), self.inner.lookup_turn.acquire()).await;
+
             let mut found = PerGroup::new();
             let mut unknown = Vec::new();
             {
@@ -140,21 +145,23 @@ impl Client {
             if unknown.is_empty() {
                 return found;
             }
+
             let versions = self.node_versions(Route::Any).await;
-            let knows_many = match &versions {
+            let supports_batches = match &versions {
                 Ok(versions) => {
                     let range = versions.range(FindCoordinatorRequest::KEY);
                     range.is_some_and(|(_, max)| max >= MANY_KEYS)
                 }
                 Err(_) => false,
             };
-            if !knows_many {
+            if !supports_batches {
                 for group in unknown {
                     let node = self.coordinator_of(&group).await;
                     found.insert(group, node);
                 }
                 return found;
             }
+
             for chunk in unknown.chunks(GROUPS_PER_REQUEST) {
                 match self.look_up(chunk).await {
                     Ok(nodes) => found.extend(nodes),

@@ -102,7 +102,7 @@ impl TotalLag {
 
     /// Returns the number of unread records, or `None` if there are no partitions or the lag of one is unknown.
     pub fn exact(self) -> Option<i64> {
-        self.at_least().filter(|_| self.unknown == 0)
+        if self.unknown == 0 { self.at_least() } else { None }
     }
 
     /// Returns the number of partitions.

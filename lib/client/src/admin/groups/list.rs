@@ -46,8 +46,10 @@ impl Client {
             let client = self.clone();
             async move { (broker, client.list_groups_of(broker).await) }
         });
-        let (mut groups, mut failed) = (BTreeMap::new(), Vec::new());
         let (answers, _) = tokio::join!(all_results(asked.collect()), self.hidden(Listing::Groups));
+
+        let mut groups = BTreeMap::new();
+        let mut failed = Vec::new();
         for (broker, listed) in answers {
             match listed {
                 Ok(listed) => groups.extend(listed.into_iter().map(|group| (group.id.clone(), group))),
@@ -55,6 +57,7 @@ impl Client {
             }
         }
         failed.sort_by_key(|(broker, _)| *broker);
+
         // A broker lists the groups that it coordinates, so later requests need not look up the coordinators.
         let known = groups
             .values()

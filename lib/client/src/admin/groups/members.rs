@@ -54,6 +54,7 @@ impl Client {
         if range.is_some_and(|(_, max)| max < MANY_MEMBERS) {
             return self.remove_one_by_one(id, members).await;
         }
+
         let build = |version| {
             let member = |member: &MemberName| {
                 let identity = MemberIdentity::default()
@@ -69,6 +70,7 @@ impl Client {
                 .with_members(members.iter().map(member).collect())
         };
         let answer = self.ask(Route::Coordinator(id), &what, build).await?;
+
         let result = |name: &MemberName| {
             let answer = answer.response.members.iter().find(|member| match name {
                 MemberName::Member(id) => member.member_id.as_str() == id,

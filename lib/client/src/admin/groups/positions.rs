@@ -79,10 +79,12 @@ impl Client {
             let wanted = groups.iter().filter(|(_, group)| (**group == GroupType::Share) == is_share);
             wanted.map(|(id, _)| id.clone()).collect()
         };
-        let (share, others) = (of_type(true), of_type(false));
+        let share = of_type(true);
+        let others = of_type(false);
         let (mut offsets, of_share) =
             tokio::join!(self.fetch_offsets(&others, false), self.share_offsets_of(&share));
         offsets.extend(of_share);
+
         for outcome in offsets.values_mut() {
             if outcome.as_ref().is_err_and(|error| error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND)) {
                 *outcome = Ok(Offsets::new());
@@ -169,6 +171,7 @@ impl Client {
                     found.entry(topic_partition.clone()).or_default();
                 }
                 found.retain(|topic_partition, _| is_wanted(&topic_partition.topic));
+
                 let subscribed = groups.get(&id).into_iter().flat_map(|group| group.topics.iter().cloned());
                 let names =
                     found.keys().map(|topic_partition| Arc::clone(&topic_partition.topic)).chain(subscribed);
@@ -177,12 +180,14 @@ impl Client {
             });
             consumed.insert(id, found);
         }
+
         let names: BTreeSet<&str> = topics.values().flatten().map(|topic| &**topic).collect();
         // A short command has only just read the topics that it knows.
         if names.iter().any(|name| !self.options().needs.brokers || self.view().topic(name).is_none()) {
             let names: Vec<&str> = names.into_iter().collect();
             self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
         }
+
         // No offset is hidden in a topic whose metadata is known.
         let is_known = |topic: &&str| self.view().topic(topic).is_some();
         if only.as_ref().is_some_and(|only| only.iter().all(is_known)) {
@@ -190,6 +195,7 @@ impl Client {
         } else {
             self.note_hidden_offsets(&consumed).await;
         }
+
         let view = self.view();
         for (id, found) in &mut consumed {
             let Ok(found) = found else { continue };
@@ -212,8 +218,10 @@ impl Client {
         let partitions: BTreeSet<TopicPartition> =
             consumed.values().flat_map(|found| found.keys().cloned()).collect();
         self.learn_topics(partitions.iter()).await;
+
         // Most groups have read to the end. A client that polls saves the other requests, and a command a round trip.
-        let (is_at_once, none) = (wanted == Bounds::All || self.options().needs.brokers, BTreeSet::new());
+        let is_at_once = wanted == Bounds::All || self.options().needs.brokers;
+        let none = BTreeSet::new();
         let (ends, mut others) = tokio::join!(
             biased;
             self.bounds(&partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted),
@@ -223,6 +231,7 @@ impl Client {
             .into_iter()
             .map(|(partition, end)| (partition, LogRange { end, ..LogRange::default() }))
             .collect();
+
         let needs_more = |(partition, committed): (&TopicPartition, &Option<CommittedOffset>)| {
             let log = logs.get(partition).copied().unwrap_or_default();
             let committed = committed.as_ref().map(|committed| committed.offset);
@@ -238,6 +247,7 @@ impl Client {
             let log = logs.entry(partition).or_default();
             [log.start, log.stable_end] = found;
         }
+
         let position = |(partition, committed): (TopicPartition, Option<CommittedOffset>)| {
             let log = logs.get(&partition).copied().unwrap_or_default();
             (partition, Position { committed, log })

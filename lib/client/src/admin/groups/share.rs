@@ -78,6 +78,7 @@ impl Client {
             });
             AlterShareGroupOffsetsRequest::default().with_group_id(GroupId(wire_text(id))).with_topics(topics)
         };
+
         let check = |response: &AlterShareGroupOffsetsResponse| {
             let mut codes =
                 response.responses.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
@@ -85,6 +86,7 @@ impl Client {
             check_code(what.clone(), moved.unwrap_or(0), None)
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
+
         let what = |topic_partition: &TopicPartition| {
             format!("set the offset of share group \"{id}\" in {topic_partition}")
         };
@@ -96,6 +98,7 @@ impl Client {
                 (topic_partition, outcome)
             })
             .collect();
+
         let result = |topic_partition: &TopicPartition| {
             let missing_in_response = || {
                 // Apache Kafka 4.1 returns an empty response and does nothing.

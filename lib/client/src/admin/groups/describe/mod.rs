@@ -129,11 +129,13 @@ impl Client {
     pub async fn describe_groups(&self, ids: &[String]) -> PerGroup<GroupDescription> {
         let mut described = PerGroup::new();
         let mut left = ids.to_vec();
+        // Holds the answers for classic groups if they were requested together with those for consumer groups.
         let mut of_classic = None;
         for group_type in GroupType::LOOKUP_ORDER {
             if left.is_empty() {
                 break;
             }
+
             let ask_as = |group_type| {
                 let ask = move |client: Client, node, groups: Vec<String>| async move {
                     client.describe_as(group_type, node, &groups).await
@@ -152,6 +154,7 @@ impl Client {
                 }
                 None => ask_as(group_type).await,
             };
+
             left.clear();
             for (id, answer) in answers {
                 match answer {
@@ -164,6 +167,7 @@ impl Client {
                 }
             }
         }
+
         described.extend(left.into_iter().map(|id| {
             let error = missing(error_subject(&id));
             (id, Err(error))

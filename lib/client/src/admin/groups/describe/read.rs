@@ -133,8 +133,10 @@ fn consumer_member(member: &of_consumer::Member, tells_type: bool) -> GroupMembe
 fn classic_member(member: &of_classic::DescribedGroupMember, protocol_type: &str) -> GroupMember {
     let is_consumer = protocol_type == "consumer";
     let assignment =
-        consumer_protocol::decode_assignment(&member.member_assignment).ok().filter(|_| is_consumer);
-    let topics = consumer_protocol::decode_subscription(&member.member_metadata).ok().filter(|_| is_consumer);
+        if is_consumer { consumer_protocol::decode_assignment(&member.member_assignment).ok() } else { None };
+    let topics =
+        if is_consumer { consumer_protocol::decode_subscription(&member.member_metadata).ok() } else { None };
+
     GroupMember {
         id: member.member_id.as_str().to_owned(),
         instance_id: optional_text(member.group_instance_id.as_ref()),

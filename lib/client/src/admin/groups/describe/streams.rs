@@ -148,7 +148,8 @@ fn of_member(
     topology: Option<&answer::Topology>,
     sizes: &PartitionCounts,
 ) -> GroupMember {
-    let (current, target) = (tasks(&member.assignment), tasks(&member.target_assignment));
+    let current = tasks(&member.assignment);
+    let target = tasks(&member.target_assignment);
     let task_partitions =
         |tasks: &Tasks| topology.map(|topology| task_partitions(&tasks.active, topology, sizes));
     let topics = topology.map(|topology| {
@@ -157,6 +158,7 @@ fn of_member(
         topics.dedup();
         topics
     });
+
     GroupMember {
         id: member.member_id.to_string(),
         instance_id: member.instance_id.map(|id| id.to_string()),
