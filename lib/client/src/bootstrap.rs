@@ -34,8 +34,10 @@ const SLOW_HEAD_START: Duration = Duration::from_millis(250);
 pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, MetadataResponse), Error> {
     let is_quick = options.security.protocol() == SecurityProtocol::Plaintext && options.tunnel.is_direct();
     let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
-    let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), TaskSet::new());
-    let mut last = None;
+
+    let mut untried = options.bootstrap.clone().into_iter();
+    let mut attempts = TaskSet::new();
+    let mut failure = None;
     loop {
         if let Some(address) = untried.next() {
             let options = options.clone();
@@ -46,18 +48,22 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
             () = tokio::time::sleep(head_start), if !untried.as_slice().is_empty() => continue,
         };
         let Some(attempt) = attempt else { break };
+
         match attempt {
             Ok(Ok(connected)) => return Ok(connected),
             Ok(Err(error)) => {
                 let is_more_telling =
-                    last.is_none() || matches!(error, Error::Security { .. } | Error::TooOld { .. });
-                last = if is_more_telling { Some(Box::new(error)) } else { last };
+                    failure.is_none() || matches!(error, Error::Security { .. } | Error::TooOld { .. });
+                if is_more_telling {
+                    failure = Some(Box::new(error));
+                }
             }
             // A task that was cancelled or panicked says nothing about the broker.
             Err(_) => {}
         }
     }
-    match last {
+
+    match failure {
         // The broker was reachable, so "cannot reach a broker" would be wrong.
         Some(error) if matches!(*error, Error::Security { .. } | Error::TooOld { .. }) => Err(*error),
         source => Err(Error::NoBroker { addresses: comma_separated(&options.bootstrap), source }),

@@ -82,7 +82,9 @@ pub fn range(
         if size == 0 {
             continue;
         }
-        let (each, extra) = (count / size, count % size);
+
+        let each = count / size;
+        let extra = count % size;
         let mut next = 0;
         for (at, member) in (0..).zip(wanting) {
             let share = each + i32::from(at < extra);

@@ -217,7 +217,8 @@ fn describe_code(what: &Attempt, code: ErrorCode, message: Option<&str>) -> Stri
     if let Some(right) = required_right(&what.to_string(), code) {
         return format!("this user needs {right} ({})", code.name());
     }
-    let message = message.filter(|_| denied_resource(code).is_none());
+
+    let message = if denied_resource(code).is_some() { None } else { message };
     let words = message.filter(|message| !message.is_empty()).unwrap_or_else(|| code.message());
     if code.name() == "UNKNOWN" {
         return format!("{words} (error code {})", code.0);

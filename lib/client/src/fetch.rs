@@ -101,10 +101,12 @@ pub(crate) async fn fetch(
     if version >= BY_ID && wanted.iter().any(|wanted| !ids.contains_key(&wanted.topic_partition.topic)) {
         version = BY_ID - 1;
     }
+
     let reference = |topic: &Arc<str>| match ids.get(topic) {
         Some(id) if version >= BY_ID => TopicRef::Id(*id),
         _ => TopicRef::Name(StrBytes::from_string(topic.to_string())),
     };
+
     let topics = by_topic(wanted, options);
     let names: BTreeMap<TopicRef, Arc<str>> =
         topics.iter().map(|(topic, _)| (reference(topic), Arc::clone(topic))).collect();
@@ -123,6 +125,7 @@ pub(crate) async fn fetch(
         rack: StrBytes::from_string(rack.cloned().unwrap_or_default()),
         ..FetchRequest::default()
     };
+
     let wait = client.options().request_timeout + options.max_wait;
     let address = connection.address().clone();
     let encode = |header: &RequestHeader| request.encode(header);
@@ -134,6 +137,7 @@ pub(crate) async fn fetch(
             return Err(error);
         }
     };
+
     let response = FetchResponse::decode(version, &body).map_err(|source| Error::Malformed {
         address,
         api: "Fetch",

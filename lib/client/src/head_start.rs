@@ -25,7 +25,9 @@ pub(crate) type EarlyProgress = (Address, TaskSet<Result<BrokerProgress, Error>>
 impl Client {
     /// Starts what needs no metadata.
     pub(crate) fn start_before_bootstrap(&self) {
-        if let Some(first) = self.options().bootstrap.first().filter(|_| self.options().needs.quorum) {
+        if self.options().needs.quorum
+            && let Some(first) = self.options().bootstrap.first()
+        {
             self.open_early(first.clone(), ConnectionUse::Forwarded);
         }
     }
@@ -34,11 +36,13 @@ impl Client {
     pub(crate) fn start_after_bootstrap(&self, address: Address) {
         let needs = self.options().needs;
         if needs.quorum {
-            let (client, at) = (self.clone(), address.clone());
+            let client = self.clone();
+            let at = address.clone();
             let request = TaskSet::from_iter([async move { client.request_progress(&at).await }]);
             *self.inner.early_progress.lock().unwrap_or_else(PoisonError::into_inner) =
                 Some((address, request));
         }
+
         let brokers: Vec<Address> = self.view().brokers().map(|broker| broker.address.clone()).collect();
         for (is_needed, purpose) in
             [(needs.brokers, ConnectionUse::Control), (needs.records, ConnectionUse::Fetch)]

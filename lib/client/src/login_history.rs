@@ -46,7 +46,9 @@ impl LoginHistory {
     pub fn of(&self, login: impl Hash) -> Arc<SecretHistory> {
         let mut hasher = DefaultHasher::new();
         login.hash(&mut hasher);
-        let (hash, mut secrets) = (hasher.finish(), locked(&self.0));
+        let hash = hasher.finish();
+
+        let mut secrets = locked(&self.0);
         let known = secrets.iter().position(|secret| secret.hash == hash).and_then(|at| secrets.remove(at));
         let secret = known.unwrap_or_else(|| {
             Arc::new(SecretHistory { hash, outcomes: Mutex::default(), turn: Semaphore::new(1) })
@@ -95,14 +97,17 @@ impl Outcomes {
         if let Some(rejection) = self.rejections.iter().find(|rejection| rejection.server == server) {
             return Err(format!("{} {NOT_SENT}", rejection.reason));
         }
+
         // Servers that never knew the user, such as controllers, do not show that the secret has become invalid.
         let has_accepted = |server: &str| self.accepting.iter().any(|known| known == server);
         let is_still_valid =
             has_accepted(server) && !self.rejections.iter().any(|rejection| has_accepted(&rejection.server));
-        match self.rejections.get(MAX_REJECTIONS - 1).filter(|_| !is_still_valid) {
-            Some(Rejection { server, reason, .. }) => Err(format!("{server} answered: {reason} {NOT_SENT}")),
-            None => Ok(()),
+        if !is_still_valid
+            && let Some(Rejection { server, reason, .. }) = self.rejections.get(MAX_REJECTIONS - 1)
+        {
+            return Err(format!("{server} answered: {reason} {NOT_SENT}"));
         }
+        Ok(())
     }
 }
 
@@ -142,15 +147,20 @@ impl SecretHistory {
         if is_trusted() {
             return None;
         }
-        timeout(wait, self.turn.acquire()).await.ok()?.ok().filter(|_| !is_trusted())
+
+        let turn = timeout(wait, self.turn.acquire()).await.ok()?.ok()?;
+        // Another login may have succeeded during the wait.
+        if is_trusted() { None } else { Some(turn) }
     }
 
     /// Returns another server that can verify a secret that this one has rejected, if that is due.
     pub(crate) fn next_verifier(&self, server: &str) -> Option<String> {
-        let (mut outcomes, now) = (locked(&self.outcomes), Instant::now());
+        let mut outcomes = locked(&self.outcomes);
+        let now = Instant::now();
         let is_due = |rejection: &&mut Rejection| rejection.server == server && rejection.verify_at <= now;
         outcomes.check(server).err()?;
         outcomes.rejections.iter_mut().find(is_due)?.verify_at = now + VERIFY_AFTER;
+
         let at = outcomes.accepting.iter().position(|other| outcomes.check(other).is_ok())?;
         // The servers take turns, because this one may be down.
         outcomes.accepting.rotate_left(at + 1);

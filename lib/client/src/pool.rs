@@ -121,8 +121,10 @@ impl Pool {
         let failed =
             |address: &Address| failed.get(address).copied().filter(|at| at.elapsed() < FAILURE_PENALTY);
         let Preference { current, outdated } = &*locked(&self.preference);
+
         addresses.sort_by_cached_key(|address| {
-            let (is_last, is_current) = (Some(address) == last, Some(address) == current.as_ref());
+            let is_last = Some(address) == last;
+            let is_current = Some(address) == current.as_ref();
             (outdated.contains(address), failed(address), is_last, !is_current, !is_open(address))
         });
         addresses

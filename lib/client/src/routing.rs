@@ -150,9 +150,11 @@ impl<'a> RetryLoop<'a> {
         if self.began.elapsed() + pause >= self.limit {
             return Err(self.timed_out(error));
         }
+
         tracing::debug!(attempt = self.attempt, %error, "again");
         self.attempt += 1;
         tokio::time::sleep(pause).await;
+
         let client = self.client;
         if route == Route::Controller {
             client.inner.pool.forget_preference();
@@ -345,6 +347,7 @@ impl Client {
                 Route::Coordinator(group) => self.coordinator_of(group).await?,
                 Route::Transaction(id) => self.find_coordinator(CoordinatorKind::Transaction, id).await?,
             };
+
             let Some(broker) = self.view().broker(id).cloned() else {
                 // A controller or leader has just stopped, and the metadata does not contain its address until another one
                 // is elected.

@@ -63,6 +63,7 @@ impl Client {
         // KRaft brokers forward changes to the controller and may lag behind it, but they answer this request from
         // their own metadata.
         let answer = self.ask(Route::Controller, what, build).await?;
+
         let results = answer.response.results.into_iter().map(|result| {
             let name = result.user.as_str().to_owned();
             let what = format!("describe user \"{name}\"");
@@ -75,6 +76,7 @@ impl Client {
                 })
                 .collect();
             credentials.sort_by_key(|credential| credential.mechanism);
+
             let checked = match result.error_code {
                 code if code == ErrorCode::RESOURCE_NOT_FOUND.0 => {
                     Err(Error::broker(what, ErrorCode(code), Some("the user has no SCRAM credential")))
@@ -83,6 +85,7 @@ impl Client {
             };
             (name, checked.map(|()| credentials))
         });
+
         let mut results: UserResults<Vec<ScramCredential>> = results.collect();
         results.sort_by(|a, b| a.0.cmp(&b.0));
         Ok(results)
@@ -130,6 +133,7 @@ impl Client {
                 ),
             }
         }
+
         let answer = self
             .request(
                 Route::Controller,
@@ -138,13 +142,17 @@ impl Client {
                 |response| fail_if_temporary(what, response.results.iter().map(|result| result.error_code)),
             )
             .await?;
-        let result = |result: kr_wire::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult| {
+
+        let results = answer.response.results.into_iter().map(|result| {
             let name = result.user.as_str().to_owned();
-            let outcome =
-                check_code(format!("change user \"{name}\""), result.error_code, result.error_message.as_ref());
+            let outcome = check_code(
+                format!("change user \"{name}\""),
+                result.error_code,
+                result.error_message.as_ref(),
+            );
             (name, outcome)
-        };
-        Ok(answer.response.results.into_iter().map(result).collect())
+        });
+        Ok(results.collect())
     }
 }
 

@@ -222,19 +222,21 @@ impl Client {
     pub fn take_hidden(&self) -> Vec<Hidden> {
         let outdated = self.outdated();
         let mut visibility = self.visibility();
-        let unread = std::mem::take(&mut visibility.unread).into_iter();
-        let unread = unread.map(|(subject, reason)| Hidden { subject, needs: None, reason });
-        let (used, denied) = (std::mem::take(&mut visibility.used), std::mem::take(&mut visibility.denied));
-        let of_listing = |listing: Listing| {
+        let unread = std::mem::take(&mut visibility.unread);
+        let used = std::mem::take(&mut visibility.used);
+        let denied = std::mem::take(&mut visibility.denied);
+
+        let filtered = used.into_iter().filter_map(|listing: Listing| {
             let (_, gap) = visibility.checked.get(&listing.filtered_by())?;
             Some(gap.as_ref()?.of_listing(listing))
-        };
+        });
         let denied = denied.into_iter().map(|((subject, needs), reason)| Hidden {
             subject,
             needs: Some(needs),
             reason,
         });
-        used.into_iter().filter_map(of_listing).chain(denied).chain(unread).chain(outdated).collect()
+        let unread = unread.into_iter().map(|(subject, reason)| Hidden { subject, needs: None, reason });
+        filtered.chain(denied).chain(unread).chain(outdated).collect()
     }
 
     /// Records the results that were denied. `subject` names the data, as a plural noun.
@@ -288,6 +290,7 @@ impl Client {
                 Err(Error::Broker { .. }) => Some(Vec::new()),
                 Err(error) => return Err(error),
             };
+
             if kind == ResourceType::Group {
                 return Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, "")));
             }
@@ -299,6 +302,7 @@ impl Client {
                 let detail = " to see those of other owners";
                 return Ok((!is_admin).then(|| Gap::missing("DescribeTokens on all users", detail)));
             }
+
             let mut probes = probes(kind, acls.as_deref().unwrap_or_default());
             if kind == ResourceType::Topic {
                 let view = self.view();

@@ -42,6 +42,7 @@ impl GroupConsumer {
                 })?;
             members.insert(member.member_id.as_str().to_owned(), topics);
         }
+
         let mut names: Vec<&str> = members.values().flatten().map(|name| &**name).collect();
         names.sort_unstable();
         names.dedup();
@@ -51,6 +52,7 @@ impl GroupConsumer {
             (Arc::from(name), topic.map_or(0, |topic| i32::try_from(topic.partitions.len()).unwrap_or(0)))
         });
         let counts: BTreeMap<_, _> = counted.collect();
+
         let shares = consumer_protocol::range(&members, &counts);
         self.as_leader = Some(AssignedTopics { counts, checked_at: Instant::now() });
         let share = |(member, partitions): (String, Vec<TopicPartition>)| {
@@ -89,20 +91,19 @@ impl GroupConsumer {
         self.resumed.retain(|topic_partition, own| {
             partitions.binary_search(topic_partition).is_ok() && committed(topic_partition) <= Some(*own)
         });
+
         for topic in &self.options.topics {
             let count = self.client.view().topic(topic).map(|topic| topic.partitions.len());
             if let Some(count) = count {
                 self.first_counts.entry(Arc::clone(topic)).or_insert(count);
             }
         }
+
         for topic_partition in partitions {
             // All records of an added partition are new, so none of them is before the start position.
-            let is_added = self
-                .first_counts
-                .get(&topic_partition.topic)
-                .copied()
-                .zip(usize::try_from(topic_partition.partition.0).ok());
-            let is_added = is_added.is_some_and(|(count, index)| index >= count);
+            let first_count = self.first_counts.get(&topic_partition.topic).copied();
+            let index = usize::try_from(topic_partition.partition.0).ok();
+            let is_added = first_count.zip(index).is_some_and(|(count, index)| index >= count);
             let start = if is_added { StartAt::Earliest } else { self.options.start };
             let plan = ReadPlan {
                 topic_partition: topic_partition.clone(),

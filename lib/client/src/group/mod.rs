@@ -242,8 +242,9 @@ impl GroupConsumer {
                 .with_group_id(group.clone())
                 .with_generation_id(generation)
                 .with_member_id(member.clone())
-                .with_group_instance_id(instance.clone().filter(|_| version >= 3))
+                .with_group_instance_id(if version >= 3 { instance.clone() } else { None })
         };
+
         let answered = self.ask("stay in the group", build, |response| response.error_code).await;
         self.state = State::Member { generation, heartbeat_at: Instant::now() + self.heartbeat_interval() };
         match answered?.0 {
@@ -268,6 +269,7 @@ impl GroupConsumer {
         self.resumed.append(self.consumer.positions_mut());
         self.consumer.assign(Vec::new());
         self.as_leader = None;
+
         let began = Instant::now();
         loop {
             let joined = self.ask_to_join().await?;
@@ -291,6 +293,7 @@ impl GroupConsumer {
                 }
                 code => return Err(self.refused("join", code)),
             }
+
             self.member_id = joined.member_id.as_str().to_owned();
             let generation = joined.generation_id;
             let shares = if joined.leader == joined.member_id {
@@ -331,13 +334,14 @@ impl GroupConsumer {
         let protocol = JoinGroupRequestProtocol::default()
             .with_name(StrBytes::from_static_str(consumer_protocol::RANGE))
             .with_metadata(consumer_protocol::encode_subscription(&self.options.topics).into());
-        let (group, member) = (GroupId(wire_text(&self.options.group)), wire_text(&self.member_id));
-        let (session, rebalance) =
-            (millis(self.options.session_timeout), millis(self.options.rebalance_timeout));
+        let group = GroupId(wire_text(&self.options.group));
+        let member = wire_text(&self.member_id);
+        let session = millis(self.options.session_timeout);
+        let rebalance = millis(self.options.rebalance_timeout);
         let instance = self.instance_id();
         let build = |version| {
             JoinGroupRequest::default()
-                .with_group_instance_id(instance.clone().filter(|_| version >= 5))
+                .with_group_instance_id(if version >= 5 { instance.clone() } else { None })
                 .with_group_id(group.clone())
                 .with_session_timeout_ms(session)
                 .with_rebalance_timeout_ms(if version >= 1 { rebalance } else { -1 })
@@ -345,6 +349,7 @@ impl GroupConsumer {
                 .with_protocol_type(StrBytes::from_static_str(CONSUMER))
                 .with_protocols(vec![protocol.clone()])
         };
+
         // The coordinator responds when all members have joined, or after the rebalance timeout.
         let what = format!("join group \"{}\"", self.options.group);
         let extra_time = self.options.join_timeout;
@@ -356,12 +361,13 @@ impl GroupConsumer {
         generation: i32,
         shares: Vec<SyncGroupRequestAssignment>,
     ) -> Result<Result<Vec<TopicPartition>, ErrorCode>, Error> {
-        let (group, member) = (GroupId(wire_text(&self.options.group)), wire_text(&self.member_id));
+        let group = GroupId(wire_text(&self.options.group));
+        let member = wire_text(&self.member_id);
         let instance = self.instance_id();
         let build = |version| {
             let request = SyncGroupRequest::default()
                 .with_group_id(group.clone())
-                .with_group_instance_id(instance.clone().filter(|_| version >= 3))
+                .with_group_instance_id(if version >= 3 { instance.clone() } else { None })
                 .with_generation_id(generation)
                 .with_member_id(member.clone())
                 .with_assignments(shares.clone());
@@ -372,6 +378,7 @@ impl GroupConsumer {
                     .with_protocol_name(Some(StrBytes::from_static_str(consumer_protocol::RANGE))),
             }
         };
+
         let what = format!("join group \"{}\"", self.options.group);
         let extra_time = self.options.join_timeout;
         let (code, response) =
@@ -383,6 +390,7 @@ impl GroupConsumer {
             | ErrorCode::ILLEGAL_GENERATION => return Ok(Err(code)),
             code => return Err(self.refused("join", code)),
         }
+
         let partitions = consumer_protocol::decode_assignment(&response.assignment).map_err(|error| {
             Error::Records { what, reason: format!("the assignment is invalid: {error}") }
         })?;
@@ -391,12 +399,11 @@ impl GroupConsumer {
 
     /// Commits offsets as a member of the current generation. Fails with UNKNOWN_MEMBER_ID while it is outside the group.
     pub async fn commit(&mut self, positions: &BTreeMap<TopicPartition, Offset>) -> Result<(), Error> {
-        if positions
-            .iter()
-            .all(|(topic_partition, offset)| self.committed.get(topic_partition) == Some(offset))
-        {
+        let is_committed = |(topic_partition, offset)| self.committed.get(topic_partition) == Some(offset);
+        if positions.iter().all(is_committed) {
             return Ok(());
         }
+
         let what = format!("commit offsets of group \"{}\"", self.options.group);
         let generation = match self.state {
             State::Member { generation, .. }
@@ -404,6 +411,7 @@ impl GroupConsumer {
             | State::Rejoining { generation } => generation,
             State::Outside => return Err(Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None)),
         };
+
         let partitions = positions.iter().map(|(topic_partition, offset)| {
             let partition = OffsetCommitRequestPartition::default()
                 .with_partition_index(topic_partition.partition.0)
@@ -417,19 +425,22 @@ impl GroupConsumer {
         let topics = topics_of(partitions, |name, partitions| {
             OffsetCommitRequestTopic::default().with_name(name).with_partitions(partitions)
         });
-        let (group, member) = (GroupId(wire_text(&self.options.group)), wire_text(&self.member_id));
+
+        let group = GroupId(wire_text(&self.options.group));
+        let member = wire_text(&self.member_id);
         let instance = self.instance_id();
         let build = |version| {
             OffsetCommitRequest::default()
                 .with_group_id(group.clone())
-                .with_group_instance_id(instance.clone().filter(|_| version >= 7))
+                .with_group_instance_id(if version >= 7 { instance.clone() } else { None })
                 .with_generation_id_or_member_epoch(generation)
                 .with_member_id(member.clone())
                 .with_topics(topics.clone())
         };
+
         let first_error = |response: &kr_wire::messages::OffsetCommitResponse| {
-            let codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
-            codes.into_iter().find(|code| *code != 0).unwrap_or(0)
+            let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
+            partitions.map(|partition| partition.error_code).find(|code| *code != 0).unwrap_or(0)
         };
         let (code, _) = self.ask("commit offsets", build, first_error).await?;
         code.ok().map_err(|code| Error::broker(what, code, None))?;
@@ -443,7 +454,9 @@ impl GroupConsumer {
         if self.member_id.is_empty() || self.options.instance_id.is_some() {
             return Ok(());
         }
-        let (group, member) = (GroupId(wire_text(&self.options.group)), wire_text(&self.member_id));
+
+        let group = GroupId(wire_text(&self.options.group));
+        let member = wire_text(&self.member_id);
         let build = |version| {
             let request = LeaveGroupRequest::default().with_group_id(group.clone());
             match version {
@@ -474,6 +487,7 @@ impl GroupConsumer {
     ) -> Result<(ErrorCode, R::Response), Error> {
         let group = self.options.group.clone();
         let route = Route::Coordinator(&group);
+
         let mut tries = RetryLoop::new(&self.client, what);
         loop {
             let wait = tries.wait() + extra_time;

@@ -183,8 +183,8 @@ impl ShareConsumer {
                     Err(error)
                         if self.options.follows && self.was_assigned && retry::is_temporary(&error) =>
                     {
-                        (self.heartbeat_at, self.joined_at) =
-                            (Instant::now() + AFTER_FAILURE, Instant::now());
+                        self.heartbeat_at = Instant::now() + AFTER_FAILURE;
+                        self.joined_at = Instant::now();
                         return Ok(ShareEvent::Delayed(error));
                     }
                     Err(error) => return Err(error),
@@ -193,13 +193,14 @@ impl ShareConsumer {
             if let Some(event) = self.ready.pop_front() {
                 return Ok(event);
             }
+
             let wake_at = self.send_fetches();
             tokio::select! {
                 Some(joined) = self.flights.join_next() => {
                     if let Ok(completed) = joined {
                         self.handle_result(completed)?;
                     }
-                    if let (Some(since), true) = (self.quiet_since, self.ready.is_empty()) {
+                    if self.ready.is_empty() && let Some(since) = self.quiet_since {
                         return Ok(ShareEvent::Quiet(since.elapsed()));
                     }
                 }
@@ -264,8 +265,10 @@ impl ShareConsumer {
             _ => "stay in",
         };
         let what = format!("{verb} share group \"{group}\"");
+
         let text = |text: &str| StrBytes::from_string(text.to_owned());
         let rack = self.options.rack.as_ref().or(self.client.options().rack.as_ref());
+        let rack = if epoch == JOIN_EPOCH { rack } else { None };
         let topics = self.options.topics.iter().map(|name| TopicName(text(name))).collect();
         // The coordinator repeats the assignment of a member that sends its subscription. Without it, a member would
         // keep outdated partitions after a lost response.
@@ -273,8 +276,9 @@ impl ShareConsumer {
             .with_group_id(GroupId(text(group)))
             .with_member_id(self.member_id.clone())
             .with_member_epoch(epoch)
-            .with_rack_id(rack.filter(|_| epoch == JOIN_EPOCH).map(|rack| text(rack)))
+            .with_rack_id(rack.map(|rack| text(rack)))
             .with_subscribed_topic_names((epoch != LEAVE_EPOCH).then_some(topics));
+
         let check = |response: &ShareGroupHeartbeatResponse| match ErrorCode(response.error_code) {
             ErrorCode::NONE => Ok(()),
             code if epoch != JOIN_EPOCH && is_fenced(code) => Ok(()),
@@ -302,12 +306,14 @@ impl ShareConsumer {
             self.heartbeat_at = now + self.client.options().retry_backoff;
             return Ok(None);
         }
+
         if self.epoch == JOIN_EPOCH {
             self.joined_at = now;
         }
         self.epoch = answer.member_epoch;
         let interval = Duration::from_millis(u64::try_from(answer.heartbeat_interval_ms).unwrap_or(0));
         let interval = interval.clamp(UNTIL_ASSIGNED, Duration::from_secs(15));
+
         let known = self.assigned.clone();
         if let Some(assignment) = &answer.assignment {
             self.assigned = self.partitions_of(assignment).await?;
@@ -323,6 +329,7 @@ impl ShareConsumer {
             let source = Box::new(Error::Records { what: what.clone(), reason });
             return Err(Error::TimedOut { what, after: self.client.options().timeout, source });
         }
+
         if known == self.assigned {
             return Ok(None);
         }
@@ -375,6 +382,7 @@ impl ShareConsumer {
         for leader in by_leader.keys() {
             self.sessions.entry(*leader).or_default();
         }
+
         let ids: BTreeMap<Arc<str>, TopicId> =
             self.topic_ids().into_iter().map(|(id, name)| (name, id)).collect();
         let mut wake_at = self.heartbeat_at;
@@ -383,8 +391,12 @@ impl ShareConsumer {
             if let Some(at) = session.backoff_until(now) {
                 wake_at = wake_at.min(at);
             } else if let Some(request) = session.begin(&wanted, &ids, &self.options, &self.member_id) {
-                let (client, leader, max_wait) = (self.client.clone(), *leader, self.options.max_wait);
-                self.flights.spawn(session::fetch(client, leader, request, max_wait));
+                self.flights.spawn(session::fetch(
+                    self.client.clone(),
+                    *leader,
+                    request,
+                    self.options.max_wait,
+                ));
             }
         }
         self.stale_at.map_or(wake_at, |at| wake_at.min(at))
@@ -425,11 +437,13 @@ impl ShareConsumer {
                 return Ok(());
             }
         };
+
         for broker in answer.endpoints {
             self.client.view().learn_broker(broker);
         }
         let has_records = answer.partitions.iter().any(|partition| !partition.acquired.is_empty());
         session.succeed(has_records, self.client.options());
+
         for partition in answer.partitions {
             let topic_partition = partition.topic_partition.clone();
             if let Some((leader, epoch)) = partition.current_leader {
@@ -443,6 +457,7 @@ impl ShareConsumer {
             if let Some(error) = partition.lost {
                 self.ready.push_back(ShareEvent::Lost(error));
             }
+
             if let Some(error) = partition.error {
                 if retry::after(&error, 0) == RetryDecision::GiveUp {
                     return Err(error);
@@ -458,6 +473,7 @@ impl ShareConsumer {
                 self.ready.push_back(ShareEvent::Records(chunk));
             }
         }
+
         let is_quiet = self.sessions.values().all(Session::is_quiet);
         self.quiet_since = is_quiet.then(|| self.quiet_since.unwrap_or_else(Instant::now));
         Ok(())

@@ -144,9 +144,12 @@ impl Session {
     /// fetch is delayed.
     pub fn succeed(&mut self, has_records: bool, options: &Options) {
         self.epoch = self.epoch.checked_add(1).unwrap_or(1);
-        (self.is_fetching, self.is_quiet) = (false, !has_records);
-        (self.failing_since, self.attempt) = (None, 0);
-        let asked_at = self.asked_at.filter(|_| !has_records);
+        self.is_fetching = false;
+        self.is_quiet = !has_records;
+        self.failing_since = None;
+        self.attempt = 0;
+
+        let asked_at = if has_records { None } else { self.asked_at };
         self.retry_at = asked_at.map(|asked_at| asked_at + options.retry_backoff);
     }
 
@@ -167,6 +170,7 @@ impl Session {
             // A leader without a session accepts no acknowledgements.
             self.dealt.clear();
         }
+
         let mut dealt = std::mem::take(&mut self.dealt);
         let mut topics: BTreeMap<TopicId, Vec<FetchPartition>> = BTreeMap::new();
         let mut names = BTreeMap::new();
@@ -180,6 +184,7 @@ impl Session {
                 topics.entry(*id).or_default().push(partition(topic_partition, &dealt));
             }
         }
+
         self.known.retain(|topic_partition, _| wanted.contains(topic_partition));
         for topic_partition in wanted {
             let Some(id) = ids.get(&topic_partition.topic) else { continue };
@@ -188,7 +193,9 @@ impl Session {
                 topics.entry(*id).or_default().push(partition(topic_partition, &[]));
             }
         }
-        (self.is_fetching, self.asked_at) = (true, Some(Instant::now()));
+        self.is_fetching = true;
+        self.asked_at = Some(Instant::now());
+
         let millis = i32::try_from(options.max_wait.as_millis()).unwrap_or(i32::MAX);
         let topic = |(id, partitions): (TopicId, Vec<FetchPartition>)| {
             FetchTopic::default().with_topic_id(id.0).with_partitions(partitions)
@@ -221,6 +228,7 @@ impl Session {
         if self.epoch == 0 {
             return Ok(());
         }
+
         let mut topics: BTreeMap<TopicId, Vec<AcknowledgePartition>> = BTreeMap::new();
         for (topic_partition, dealt) in &self.dealt {
             let Some(id) = self.known.get(topic_partition) else { continue };
@@ -235,6 +243,7 @@ impl Session {
                 .with_acknowledgement_batches(dealt.iter().map(batch).collect());
             topics.entry(*id).or_default().push(partition);
         }
+
         let topic = |(id, partitions): (TopicId, Vec<AcknowledgePartition>)| {
             AcknowledgeTopic::default().with_topic_id(id.0).with_partitions(partitions)
         };
@@ -243,17 +252,19 @@ impl Session {
             .with_member_id(Some(member_id.clone()))
             .with_share_session_epoch(FINAL_EPOCH)
             .with_topics(topics.into_iter().map(topic).collect());
+
         // A pending fetch on the same connection is answered first.
         let wait = client.options().request_timeout + options.max_wait;
         let answer = client
             .once(Route::Broker(leader), ConnectionUse::Fetch, wait, |_| request.clone())
             .await?
             .response;
+
         let what = format!("acknowledge records of share group \"{}\"", options.group);
         let of_partitions = answer.responses.iter().flat_map(|topic| &topic.partitions);
         let codes = of_partitions.map(|partition| (partition.error_code, &partition.error_message));
-        let first = std::iter::once((answer.error_code, &answer.error_message)).chain(codes);
-        let failed = first.into_iter().find(|(code, _)| *code != 0);
+        let mut all_codes = std::iter::once((answer.error_code, &answer.error_message)).chain(codes);
+        let failed = all_codes.find(|(code, _)| *code != 0);
         failed.map_or(Ok(()), |(code, message)| Err(refusal(&what, code, message.as_ref())))
     }
 }
