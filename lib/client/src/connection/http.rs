@@ -127,11 +127,13 @@ impl HttpConnection {
         let Self { mut sender, mut driver, is_forwarded } = self;
         let url = request.uri().clone();
         tracing::debug!(method = %request.method(), url = %redact(&url.to_string()), "send");
+
         if !is_forwarded {
             *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
         }
         let host = url.authority().and_then(|authority| HeaderValue::from_str(authority.as_str()).ok());
         request.headers_mut().extend(host.map(|host| (HOST, host)));
+
         Box::pin(async move {
             let mut exchange = Box::pin(exchange(&mut sender, request, tls, body_max_bytes));
             let ended = tokio::select! {
@@ -143,6 +145,7 @@ impl HttpConnection {
                 ended = &mut driver => ended,
             };
             drop(driver);
+
             // A server may close abruptly after a complete response.
             match (exchange.await, ended) {
                 (Err(_), Err(cause)) => Err(explain(&cause, tls)),

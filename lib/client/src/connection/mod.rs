@@ -187,18 +187,23 @@ impl Connection {
         options: &Options,
     ) -> Self {
         let protocol = options.security.protocol().name();
-        let (throttle, state) = (Throttle::new(options.timeout), Mutex::default());
+        let throttle = Throttle::new(options.timeout);
+        let state = Mutex::default();
         let shared = Arc::new(SharedState { address: address.clone(), protocol, throttle, state });
+
         let mut frames = FrameReader::new(options.frame_max_bytes);
-        let (versions, mut expires) = (OnceLock::new(), None);
+        let versions = OnceLock::new();
+        let mut expires = None;
         if let Some(mut authenticated) = authenticated {
             frames.push(authenticated.frames.buffer());
             expires = authenticated.expires;
             // The cell was just created, so this cannot fail.
             let _ = versions.set(authenticated.versions);
         }
+
         let (queue, outgoing) = mpsc::channel(QUEUE);
-        let (for_writer, for_reader) = (Arc::clone(&shared), Arc::clone(&shared));
+        let for_writer = Arc::clone(&shared);
+        let for_reader = Arc::clone(&shared);
         let reader = match stream {
             Stream::Plain(stream) => {
                 let (read_half, write_half) = tokio::io::split(stream);
@@ -211,17 +216,15 @@ impl Connection {
                 tokio::spawn(read(read_half, frames, for_reader, Some(tls)))
             }
         };
-        let (client_id, guard) = (options.client_id.clone(), Arc::clone(&options.guard));
-        let (correlation, tap) = (AtomicI32::new(0), options.tap.clone());
-        let deadline = options.deadline.clone();
+
         Self {
             shared,
             queue,
-            correlation,
-            client_id,
-            guard,
-            tap,
-            deadline,
+            correlation: AtomicI32::new(0),
+            client_id: options.client_id.clone(),
+            guard: Arc::clone(&options.guard),
+            tap: options.tap.clone(),
+            deadline: options.deadline.clone(),
             versions,
             first_api_versions: Arc::clone(&options.first_api_versions),
             peer: OnceLock::new(),
@@ -382,15 +385,18 @@ impl Connection {
         wait: Duration,
     ) -> Result<Response, Error> {
         let wait = self.deadline.limit(wait);
-        let (key, version) = (header.api_key, header.api_version);
+        let key = header.api_key;
+        let version = header.api_version;
         let (reply, answer) = oneshot::channel();
         let waiter = PendingResponse { correlation_id: header.correlation_id, key, version, reply };
+
         let api = name_of(key);
         tracing::debug!(broker = %self.address(), api, version, id = header.correlation_id, "send");
         let answered = self.shared.throttle.timeout(wait, &self.deadline, async {
             self.queue.send(Outgoing { frame, waiter: Waiter::Response(waiter) }).await.ok()?;
             answer.await.ok()
         });
+
         match answered.await {
             Some(Some(response)) => {
                 tracing::debug!(broker = %self.address(), api, version, bytes = response.body.len(), "answer");
@@ -440,7 +446,8 @@ impl Connection {
     }
 
     fn encoded(&self, header: &RequestHeader, encode: EncodeFrame<'_>) -> Result<Frame, Error> {
-        let (api, version) = (name_of(header.api_key), header.api_version);
+        let api = name_of(header.api_key);
+        let version = header.api_version;
         encode(header).map_err(|source| Error::Encode { api, version, source })
     }
 
@@ -561,7 +568,7 @@ async fn read<S>(mut stream: S, mut frames: FrameReader, shared: Arc<SharedState
 where
     S: AsyncRead + Send + Unpin + 'static,
 {
-    let mut begun: Option<Instant> = None;
+    let mut frame_started: Option<Instant> = None;
     let failure = loop {
         match frames.next_frame() {
             Ok(Some(frame)) => {
@@ -575,12 +582,12 @@ where
                 if let Err(reason) = shared.answer(frame) {
                     break Failure::InvalidResponse(reason);
                 }
-                begun = None;
+                frame_started = None;
                 continue;
             }
             Ok(None) if frames.buffer().is_empty() => {}
             Ok(None) => {
-                let after = begun.get_or_insert_with(Instant::now).elapsed();
+                let after = frame_started.get_or_insert_with(Instant::now).elapsed();
                 let bytes = frames.buffer().len();
                 let is_drip = after >= DRIP_AFTER && (bytes as u64) < DRIP_BYTES * after.as_secs();
                 if is_drip && !shared.awaits_records() {
@@ -594,6 +601,7 @@ where
                 break Failure::InvalidResponse(format!("it does not respond like a Kafka broker: {error}"));
             }
         }
+
         let missing = frames.missing().unwrap_or(1);
         frames.buffer().reserve(missing.min(READ_BYTES));
         match stream.read_buf(frames.buffer()).await {
@@ -613,6 +621,7 @@ where
             }
         }
     };
+
     shared.fail(failure);
 }
 

@@ -325,10 +325,12 @@ impl Handshake<'_> {
         };
         let body =
             request.encode_body(version).map_err(|source| Error::Encode { api: R::NAME, version, source })?;
+
         tracing::debug!(broker = %self.address, api = R::NAME, version, "send");
         let frame = message::frame_request(&header, body).concat();
         self.stream.bytes().write_all(&frame).await.map_err(|error| self.lost(&error))?;
         self.stream.bytes().flush().await.map_err(|error| self.lost(&error))?;
+
         let answer = loop {
             match self.frames.next_frame() {
                 Ok(Some(answer)) => break answer,
@@ -342,6 +344,7 @@ impl Handshake<'_> {
                 Err(error) => return Err(self.lost(&error)),
             }
         };
+
         let invalid = |reason: String| Error::InvalidResponse {
             address: self.address.to_string(),
             api: R::NAME,

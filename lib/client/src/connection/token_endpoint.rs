@@ -183,6 +183,7 @@ async fn send_request(endpoint: &Endpoint, options: &Options) -> Result<Token, T
         _ => options.logins.of((&url, &request.login, &request.fields)),
     };
     history.check(&url).map_err(|reason| TokenError { kind: TokenFailure::Rejected, reason })?;
+
     let sent =
         http::send(request.to_http(&endpoint.url)?, endpoint.tls.as_ref(), &options.tunnel, MAX_ANSWER_BYTES)
             .await;
@@ -193,11 +194,14 @@ async fn send_request(endpoint: &Endpoint, options: &Options) -> Result<Token, T
         },
         other => unavailable(other),
     })?;
-    let (status, body) = (response.status(), response.into_body());
+
+    let status = response.status();
+    let body = response.into_body();
     if status.is_success() {
         history.record_success(&url);
         return Ok(token_of_json(&body)?);
     }
+
     let mut reason = refusal(status, &body);
     // Some servers repeat the request in their error.
     for secret in request.secrets.iter().filter(|secret| !secret.is_empty()) {

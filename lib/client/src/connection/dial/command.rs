@@ -51,11 +51,14 @@ fn spawn(line: &str) -> io::Result<CommandStream> {
         shell.args(["-c", script]).process_group(group);
         shell.stdin(Stdio::piped()).stdout(output()).stderr(output()).spawn()
     };
+
     let watchdog = shell(WATCHDOG, 0, Stdio::null)?;
     let group =
         watchdog.id().and_then(|id| i32::try_from(id).ok()).expect("the process has not been awaited");
     let mut child = shell(line, group, Stdio::piped)?;
-    let (input, output) = (child.stdin.take(), child.stdout.take().expect("it is piped"));
+
+    let input = child.stdin.take();
+    let output = child.stdout.take().expect("it is piped");
     let (report, failure) = oneshot::channel();
     tokio::spawn(supervise(child, report));
     Ok(CommandStream { input, output, failure: Some(failure), _watchdog: watchdog })
@@ -109,12 +112,17 @@ impl AsyncRead for CommandStream {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let (this, room) = (&mut *self, buffer.remaining());
+        let this = &mut *self;
+        let room = buffer.remaining();
         ready!(Pin::new(&mut this.output).poll_read(context, buffer))?;
         if buffer.remaining() < room {
             this.failure = None;
         }
-        let Some(failure) = this.failure.as_mut().filter(|_| room > 0) else { return Poll::Ready(Ok(())) };
+        if room == 0 {
+            return Poll::Ready(Ok(()));
+        }
+        let Some(failure) = this.failure.as_mut() else { return Poll::Ready(Ok(())) };
+
         // The output has ended without any data. The command may wait for the end of its input before it exits.
         this.input = None;
         let reason = ready!(Pin::new(failure).poll(context));

@@ -83,7 +83,8 @@ async fn tcp(address: &Address) -> io::Result<TcpStream> {
 
 /// Tries the next address as soon as one has failed or used up its head start. The error is that of the last failure.
 async fn first_to_accept(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
-    let (mut untried, mut attempts) = (addresses.into_iter(), TaskSet::new());
+    let mut untried = addresses.into_iter();
+    let mut attempts = TaskSet::new();
     let mut last = io::Error::new(io::ErrorKind::NotFound, "the host has no address");
     loop {
         if let Some(address) = untried.next() {
@@ -93,6 +94,7 @@ async fn first_to_accept(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
             attempt = attempts.join_next() => attempt,
             () = tokio::time::sleep(HEAD_START), if !untried.as_slice().is_empty() => continue,
         };
+
         match attempt {
             Some(Ok(Ok(stream))) => return Ok(stream),
             Some(Ok(Err(error))) => last = error,

@@ -54,12 +54,14 @@ async fn negotiate(stream: &mut impl Duplex, target: &Address, tunnel: &Tunnel) 
         ([VERSION, _], Some(_)) => return Err(io::Error::other("it does not accept logins with a password")),
         _ => return Err(io::Error::other(NOT_SOCKS)),
     }
+
     let host = match target.host.parse() {
         Ok(IpAddr::V4(ip)) => [&[IPV4][..], &ip.octets()].concat(),
         Ok(IpAddr::V6(ip)) => [&[IPV6][..], &ip.octets()].concat(),
         Err(_) => [vec![NAME], with_length(&target.host, "the host name")?].concat(),
     };
     stream.write_all(&[&[VERSION, CONNECT, 0][..], &host, &target.port.to_be_bytes()].concat()).await?;
+
     let bound_host_bytes = match read(stream).await? {
         [VERSION, 0, _, IPV4] => 4,
         [VERSION, 0, _, IPV6] => 16,
@@ -72,7 +74,8 @@ async fn negotiate(stream: &mut impl Duplex, target: &Address, tunnel: &Tunnel) 
 }
 
 async fn log_in(stream: &mut impl Duplex, user: &str, password: &str) -> io::Result<()> {
-    let (user, password) = (with_length(user, "proxy.username")?, with_length(password, "proxy.password")?);
+    let user = with_length(user, "proxy.username")?;
+    let password = with_length(password, "proxy.password")?;
     stream.write_all(&[vec![LOGIN_VERSION], user, password].concat()).await?;
     match read(stream).await? {
         [_, 0] => Ok(()),

@@ -129,9 +129,10 @@ impl TokenSource {
         if options.uses_strimzi() {
             return of_strimzi(&options.strimzi);
         }
+
         // Without a handler class, Java creates an unsecured token even if there is an endpoint.
         let is_unsecured = options.handler == LoginHandler::Unset && options.unsecured_subject.is_some();
-        if let Some(url) = options.endpoint.as_ref().filter(|_| !is_unsecured) {
+        if !is_unsecured && let Some(url) = &options.endpoint {
             if let Some(file) = url.strip_prefix("file:") {
                 // `file:/x` and `file:///x` mean the same file.
                 let file = file.strip_prefix("//").unwrap_or(file);
@@ -145,6 +146,7 @@ impl TokenSource {
                 tls,
             }));
         }
+
         match &options.unsecured_subject {
             Some(subject) => Ok(From::Unsecured(subject.clone())),
             None => Err(PrepareError::Missing {
@@ -232,10 +234,14 @@ fn client(options: &OauthOptions) -> Result<OauthClient, PrepareError> {
         let assertion = assertion.ok_or_else(|| missing(wanted, "JwtBearerJwtRetriever requires it"))?;
         return Ok(OauthClient::Grant(assertion));
     }
+
     let is_selected = options.assertion.file.is_some() || options.assertion.issuer.is_some();
-    if let Some(assertion) = assertion.filter(|_| is_selected || options.client_secret.is_none()) {
+    if let Some(assertion) = assertion
+        && (is_selected || options.client_secret.is_none())
+    {
         return Ok(OauthClient::Asserted { id, assertion });
     }
+
     let needed = "the token endpoint requires it";
     Ok(OauthClient::Secret {
         id: id.ok_or_else(|| missing("the client id (clientId in sasl.jaas.config)", needed))?,

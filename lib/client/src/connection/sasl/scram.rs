@@ -83,10 +83,12 @@ impl Scram {
         if !challenge.nonce.starts_with(&self.nonce) || challenge.nonce.len() == self.nonce.len() {
             return Err(self.broken("the broker's nonce does not start with ours"));
         }
+
         let salted = self.salted_password(&challenge).await?;
         let without_proof = format!("c={GS2_HEADER_BASE64},r={}", challenge.nonce);
         let auth_message = format!("{client_first_bare},{server_first},{without_proof}");
-        let (proof, server_key) = (self.hash.proof(&salted, &auth_message), self.hash.server_key(&salted));
+        let proof = self.hash.proof(&salted, &auth_message);
+        let server_key = self.hash.server_key(&salted);
         self.state = State::Final { server_key, auth_message };
         Ok(ClientMessage::Send(format!("{without_proof},p={}", STANDARD.encode(proof)).into_bytes()))
     }
@@ -94,8 +96,10 @@ impl Scram {
     /// Computes the salted password. PBKDF2 is slow by design, so it runs on a separate thread and does not delay other
     /// connections.
     async fn salted_password(&self, challenge: &Challenge) -> Result<Vec<u8>, SecurityError> {
-        let (hash, password) = (self.hash, self.credentials.password.clone());
-        let (salt, iterations) = (challenge.salt.clone(), challenge.iterations);
+        let hash = self.hash;
+        let password = self.credentials.password.clone();
+        let salt = challenge.salt.clone();
+        let iterations = challenge.iterations;
         let derive = move || hash.salted_password(password.expose(), &salt, iterations);
         tokio::task::spawn_blocking(derive).await.map_err(|_| self.broken("the connection is closing"))
     }

@@ -70,8 +70,10 @@ impl StrimziClient {
     pub(in crate::connection) async fn request(&self) -> Result<TokenRequest, String> {
         let option = |name: &str| self.options.get(name);
         let text = |name: &str| option(name).unwrap_or_default();
-        let (id, secret) = (text("oauth.client.id"), option("oauth.client.secret"));
+        let id = text("oauth.client.id");
+        let secret = option("oauth.client.secret");
         let own_grant = option("oauth.client.credentials.grant.type").unwrap_or("client_credentials");
+
         let mut request = TokenRequest::default();
         match self.grant {
             Grant::RefreshToken => {
@@ -95,14 +97,16 @@ impl StrimziClient {
                 );
             }
         }
-        if let Some(secret) = secret.or((self.grant == Grant::Password).then_some("")) {
-            request.log_in(id, secret, form);
+
+        if secret.is_some() || self.grant == Grant::Password {
+            request.log_in(id, secret.unwrap_or_default(), form);
         }
         for (field, name) in [("scope", "oauth.scope"), ("audience", "oauth.audience")] {
             if let Some(value) = option(name) {
                 request.add(field, value);
             }
         }
+
         let is_off =
             |value: &str| ["false", "no", "n", "0"].iter().any(|off| value.eq_ignore_ascii_case(off));
         request.omits_accept = option("oauth.include.accept.header").is_some_and(is_off);

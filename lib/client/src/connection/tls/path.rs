@@ -90,6 +90,7 @@ pub fn has_name_constraints(
     else {
         return true;
     };
+
     let is_named = |root: &X509Certificate<'_>| {
         shown.iter().chain([&leaf]).any(|below| below.issuer().as_raw() == root.subject().as_raw())
     };
@@ -135,7 +136,8 @@ impl<'a> Search<'a> {
     /// Returns true if a certificate is signed by a trusted authority, directly or through others. `below` is the
     /// number of authorities below the certificate.
     fn leads_to_trust(&mut self, certificate: &X509Certificate<'_>, below: u32) -> bool {
-        let (shown, trusted) = (self.shown, self.trusted);
+        let shown = self.shown;
+        let trusted = self.trusted;
         let is_issuer = |issuer: &&X509Certificate<'_>| {
             issuer.subject().as_raw() == certificate.issuer().as_raw() && may_issue(issuer, below)
         };
@@ -144,7 +146,9 @@ impl<'a> Search<'a> {
         if trusted.iter().filter(is_issuer).any(|issuer| self.is_signed_by(certificate, issuer)) {
             return true;
         }
-        let (now, purpose) = (self.now, self.purpose);
+
+        let now = self.now;
+        let purpose = self.purpose;
         let is_usable = |issuer: &&X509Certificate<'_>| {
             !is_old(issuer)
                 && issuer.validity().is_valid_at(now)
@@ -165,16 +169,19 @@ impl<'a> Search<'a> {
         if *signature_algorithm != certificate.tbs_certificate.signature {
             return false;
         }
+
         let key = issuer.public_key();
         let Some(key_algorithm) = algorithm_of_key(key.raw) else { return false };
         let message = certificate.tbs_certificate.as_ref();
         let Some(named) = algorithm_of_signature(certificate.as_raw(), message) else { return false };
+
         let fits = |algorithm: &&&dyn SignatureVerificationAlgorithm| {
             algorithm.signature_alg_id().as_ref() == named
                 && algorithm.public_key_alg_id().as_ref() == key_algorithm
         };
         let signature: &[u8] = &certificate.signature_value.data;
-        let (key, mut algorithms) = (&key.subject_public_key.data, self.algorithms.iter().filter(fits));
+        let key = &key.subject_public_key.data;
+        let mut algorithms = self.algorithms.iter().filter(fits);
         algorithms.any(|algorithm| algorithm.verify_signature(key, message, signature).is_ok())
     }
 }

@@ -112,8 +112,11 @@ impl ClientVerifier {
         if self.trusted.iter().any(|trusted| trusted == end_entity) {
             Ok(())
         } else if path::is_needed(end_entity) {
-            let (trusted, algorithms) = (&self.trusted[..], self.algorithms);
-            let policy = path::Policy { trusted, algorithms, purpose: path::Purpose::Client };
+            let policy = path::Policy {
+                trusted: &self.trusted[..],
+                algorithms: self.algorithms,
+                purpose: path::Purpose::Client,
+            };
             path::verify(end_entity, intermediates, policy, seconds(now)).map_err(Error::InvalidCertificate)
         } else {
             self.webpki.verify_client_cert(end_entity, intermediates, now).map(|_| ())
@@ -202,7 +205,8 @@ fn attribute_text(attribute: &AttributeTypeAndValue<'_>) -> String {
     let oid = attribute.attr_type().to_id_string();
     let keyword = KEYWORDS.iter().find(|(known, _)| *known == oid).map(|(_, keyword)| *keyword);
     if let (Some(keyword), Ok(value)) = (keyword, attribute.as_str()) {
-        let inner = value.len() - value.trim_start_matches(' ').len()..value.trim_end_matches(' ').len();
+        let leading_spaces = value.len() - value.trim_start_matches(' ').len();
+        let inner = leading_spaces..value.trim_end_matches(' ').len();
         let mut text = format!("{keyword}=");
         for (index, character) in value.char_indices() {
             if ",=+<>#;\"\\".contains(character) || !inner.contains(&index) {
@@ -212,8 +216,10 @@ fn attribute_text(attribute: &AttributeTypeAndValue<'_>) -> String {
         }
         return text;
     }
+
     // Other values are printed as their DER encoding: tag, length and content.
-    let (tag, content) = (attribute.attr_value().tag().0, attribute.as_slice());
+    let tag = attribute.attr_value().tag().0;
+    let content = attribute.as_slice();
     let length = match content.len() {
         length @ ..0x80 => format!("{length:02x}"),
         length @ ..0x100 => format!("81{length:02x}"),

@@ -96,6 +96,7 @@ impl ServerCertVerifier for CertificateVerifier {
         if !path::is_needed(cert) {
             return rustls::crypto::verify_tls12_signature(message, cert, dss, algorithms);
         }
+
         let bad = || Error::InvalidCertificate(CertificateError::BadSignature);
         let (_, parsed) = X509Certificate::from_der(cert).map_err(|_| bad())?;
         let key = parsed.public_key();
@@ -105,7 +106,9 @@ impl ServerCertVerifier for CertificateVerifier {
             .into_iter()
             .flat_map(|(_, algorithms)| algorithms.iter())
             .filter(|algorithm| algorithm.public_key_alg_id().as_ref() == named);
-        let (key, signature) = (&key.subject_public_key.data, dss.signature());
+
+        let key = &key.subject_public_key.data;
+        let signature = dss.signature();
         let is_valid = fitting.any(|algorithm| algorithm.verify_signature(key, message, signature).is_ok());
         if is_valid { Ok(HandshakeSignatureValid::assertion()) } else { Err(bad()) }
     }
@@ -154,12 +157,17 @@ impl PresentedChain<'_> {
                 None => Ok(()),
             };
         }
+
         if path::is_needed(end_entity) {
-            let (trusted, algorithms) = (&chain.trusted[..], chain.algorithms);
-            let policy = path::Policy { trusted, algorithms, purpose: path::Purpose::Server };
+            let policy = path::Policy {
+                trusted: &chain.trusted[..],
+                algorithms: chain.algorithms,
+                purpose: path::Purpose::Server,
+            };
             let verified = path::verify(end_entity, intermediates, policy, self.seconds());
             return verified.map_err(Error::InvalidCertificate);
         }
+
         match chain.verifier.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now) {
             // rustls checks the name last, so if only the name is wrong, the chain is valid.
             Err(error) if !is_wrong_host(&error) => Err(error),
@@ -216,10 +224,10 @@ impl PresentedChain<'_> {
             Error::InvalidCertificate(error) => {
                 let is_about_issuer =
                     matches!(error, CertificateError::UnknownIssuer | CertificateError::BadSignature);
-                match self.out_of_date().filter(|_| is_expiry(error)) {
-                    Some(expired) => expired,
-                    None if is_about_issuer => self.unknown_issuer(subject, chain),
-                    None => SecurityError::Certificate { subject, problem: problem(error) },
+                match self.out_of_date() {
+                    Some(expired) if is_expiry(error) => expired,
+                    _ if is_about_issuer => self.unknown_issuer(subject, chain),
+                    _ => SecurityError::Certificate { subject, problem: problem(error) },
                 }
             }
             _ => SecurityError::Certificate { subject, problem: "cannot be read" },

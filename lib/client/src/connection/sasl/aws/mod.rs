@@ -39,13 +39,16 @@ impl MskIam {
     /// Starts an authentication with the broker that has this advertised host name.
     pub async fn begin(&self, host: &str) -> Result<Authentication, SecurityError> {
         let region = self.region(host)?;
+
         // If the credentials are being loaded, the other connections wait for them.
         let mut known = self.credentials.lock().await;
         let credentials = match known.take().filter(|known| known.are_fresh(Timestamp::now())) {
             Some(credentials) => credentials,
             None => credentials::load(&self.options).await?,
         };
-        let (credentials, now) = (&*known.insert(credentials), Timestamp::now());
+        let credentials = &*known.insert(credentials);
+
+        let now = Timestamp::now();
         Ok(if self.is_oauth {
             Authentication::OauthBearer(oauth::Exchange::new(
                 &signature::token(credentials, &region, now),

@@ -62,12 +62,15 @@ fn locate(options: &AwsOptions, variable: &str, file: &str) -> Option<PathBuf> {
 
 /// Returns the settings in the wanted sections of an INI file, without those that are nested in another setting.
 fn parse(text: &str, is_wanted: impl Fn(&str) -> bool) -> Vec<(String, String)> {
-    let (mut settings, mut is_inside, mut outer_indent) = (Vec::new(), false, usize::MAX);
+    let mut settings = Vec::new();
+    let mut is_inside = false;
+    let mut outer_indent = usize::MAX;
     for line in text.lines() {
         let indent = line.len() - line.trim_start().len();
         let line = line.trim();
         if let Some((section, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            (is_inside, outer_indent) = (is_wanted(section.trim()), usize::MAX);
+            is_inside = is_wanted(section.trim());
+            outer_indent = usize::MAX;
         } else if let Some((key, value)) = line.split_once('=')
             && is_inside
             && indent <= outer_indent

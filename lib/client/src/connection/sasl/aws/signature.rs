@@ -40,8 +40,10 @@ pub(super) fn token(credentials: &Credentials, region: &str, now: Timestamp) -> 
 
 /// Returns the query parameters of the request, with the signature at the end.
 fn presign(credentials: &Credentials, host: &str, region: &str, now: Timestamp) -> Parameters {
-    let (day, time) = (now.strftime("%Y%m%d").to_string(), now.strftime("%Y%m%dT%H%M%SZ").to_string());
+    let day = now.strftime("%Y%m%d").to_string();
+    let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();
     let scope = [day.as_str(), region, SERVICE, "aws4_request"];
+
     // The signature requires them in alphabetical order.
     let mut parameters = vec![
         ("Action", format!("{SERVICE}:Connect")),

@@ -229,8 +229,10 @@ impl Library {
         let mechanisms = OidSet { count: 1, elements: &mechanism };
         let pairs: Vec<_> = store.iter().map(|(key, value)| [key.as_ptr(), value.as_ptr()]).collect();
         let store = Store { count: pairs.len() as u32, elements: pairs.as_ptr() };
+
         let mut credentials = Handle { raw: null_mut(), release: gss.gss_release_cred };
-        let (out, mut seconds) = (&mut credentials.raw, 0);
+        let out = &mut credentials.raw;
+        let mut seconds = 0;
         // SAFETY: all pointers refer to local values that outlive the call, or are null where the standard allows it.
         self.call(|minor| unsafe {
             match &self.stores {
@@ -250,6 +252,7 @@ impl Library {
                 None => UNAVAILABLE,
             }
         })?;
+
         let mut name = Handle { raw: null_mut(), release: gss.gss_release_name };
         // SAFETY: the credentials are valid, and the outputs are local values or null.
         self.call(|minor| unsafe {
@@ -262,6 +265,7 @@ impl Library {
                 null_mut(),
             )
         })?;
+
         // SAFETY: the previous call has returned the name.
         let (_, text) =
             self.output(|minor, out| unsafe { (gss.gss_display_name)(minor, name.raw, out, null_mut()) })?;
@@ -271,8 +275,11 @@ impl Library {
 
     /// Returns the realm of a host according to `krb5.conf`. It is empty if the KDC has to find it.
     pub(super) fn realm_of(&self, host: &str) -> Option<String> {
-        let (krb5, host) = (self.krb5.as_ref()?, CString::new(host).ok()?);
-        let (mut context, mut list) = (null_mut(), null_mut());
+        let krb5 = self.krb5.as_ref()?;
+        let host = CString::new(host).ok()?;
+
+        let mut context = null_mut();
+        let mut list = null_mut();
         // SAFETY: context and list are used only after the calls that create them have succeeded, and are freed once.
         // The list consists of C strings and ends with a null pointer.
         unsafe {
@@ -291,7 +298,10 @@ impl Library {
 
     /// Returns the name of the default keytab: from `$KRB5_KTNAME`, from `krb5.conf`, or that of the system.
     pub(super) fn default_keytab(&self) -> Option<String> {
-        let (krb5, mut context, mut name) = (self.krb5.as_ref()?, null_mut(), [0_u8; 4096]);
+        let krb5 = self.krb5.as_ref()?;
+
+        let mut context = null_mut();
+        let mut name = [0_u8; 4096];
         // SAFETY: the context is used only after it was created, and is freed once. The call gets the size of the buffer.
         let code = unsafe {
             if (krb5.krb5_init_context)(&mut context) != 0 {
@@ -301,12 +311,16 @@ impl Library {
             (krb5.krb5_free_context)(context);
             code
         };
-        Some(CStr::from_bytes_until_nul(&name).ok().filter(|_| code == 0)?.to_string_lossy().into_owned())
+        if code != 0 {
+            return None;
+        }
+        Some(CStr::from_bytes_until_nul(&name).ok()?.to_string_lossy().into_owned())
     }
 
     fn name(&self, text: &str, kind: &'static [u8]) -> Result<Handle, Status> {
         let mut name = Handle { raw: null_mut(), release: self.standard.gss_release_name };
-        let (text, kind) = (Buffer::of(text.as_bytes()), Oid::of(kind));
+        let text = Buffer::of(text.as_bytes());
+        let kind = Oid::of(kind);
         // SAFETY: all pointers refer to local values, and the library copies the inputs.
         self.call(|minor| unsafe { (self.standard.gss_import_name)(minor, &text, &kind, &mut name.raw) })?;
         Ok(name)
@@ -378,9 +392,14 @@ impl Context {
 
     /// Returns the token that follows one of the server. The first call has no input, and may ask the KDC.
     pub(super) fn step(&mut self, received: &[u8]) -> Result<Vec<u8>, Status> {
-        let (init, none) = (self.library.standard.gss_init_sec_context, null_mut());
-        let (credentials, server, context) = (self.ticket.credentials.raw, self.server.raw, &mut self.raw);
-        let (mechanism, input) = (Oid::of(KERBEROS), Buffer::of(received));
+        let init = self.library.standard.gss_init_sec_context;
+        let none = null_mut();
+        let credentials = self.ticket.credentials.raw;
+        let server = self.server.raw;
+        let context = &mut self.raw;
+        let mechanism = Oid::of(KERBEROS);
+        let input = Buffer::of(received);
+
         // SAFETY: the handles are valid, the context is null or from an earlier call, and the other pointers refer to
         // local values, or are null where the standard allows it.
         let (major, token) = self.library.output(|minor, out| unsafe {
@@ -406,17 +425,20 @@ impl Context {
 
     /// Signs a message.
     pub(super) fn wrap(&mut self, message: &[u8]) -> Result<Vec<u8>, Status> {
-        let (wrap, input) = (self.library.standard.gss_wrap, Buffer::of(message));
+        let wrap = self.library.standard.gss_wrap;
+        let input = Buffer::of(message);
         // SAFETY: the library rejects a context that is null or not established, and the buffers are local values.
-        Ok(self
+        let (_, token) = self
             .library
-            .output(|minor, out| unsafe { wrap(minor, self.raw, 0, 0, &input, null_mut(), out) })?
-            .1)
+            .output(|minor, out| unsafe { wrap(minor, self.raw, 0, 0, &input, null_mut(), out) })?;
+        Ok(token)
     }
 
     /// Verifies a signed message and returns its content.
     pub(super) fn unwrap(&mut self, token: &[u8]) -> Result<Vec<u8>, Status> {
-        let (unwrap, input, none) = (self.library.standard.gss_unwrap, Buffer::of(token), null_mut());
+        let unwrap = self.library.standard.gss_unwrap;
+        let input = Buffer::of(token);
+        let none = null_mut();
         // SAFETY: as in `wrap`.
         Ok(self.library.output(|minor, out| unsafe { unwrap(minor, self.raw, &input, out, none, none) })?.1)
     }

@@ -105,9 +105,11 @@ impl Kerberos {
         let failed = |kind, reason| SecurityError::Kerberos { reason, kind };
         let library = Library::system()
             .ok_or_else(|| failed(KerberosFailure::NoLibrary, "cannot load a GSSAPI library".to_owned()))?;
+
         let done = async {
             let mut state = Arc::clone(&self.state).lock_owned().await;
-            let (kerberos, (reply, outcome)) = (self.clone(), oneshot::channel());
+            let kerberos = self.clone();
+            let (reply, outcome) = oneshot::channel();
             // Sending fails if the caller has stopped waiting.
             let thread = std::thread::Builder::new()
                 .spawn(move || _ = reply.send(work(&kerberos, library, &mut state)));
@@ -117,6 +119,7 @@ impl Kerberos {
                 .await
                 .map_err(|_| failed(KerberosFailure::Other, "the login was interrupted".to_owned()))?
         };
+
         tokio::time::timeout(wait, done).await.unwrap_or_else(|_| {
             let reason = format!("the KDC did not respond within {}", show_duration(wait));
             Err(failed(KerberosFailure::KdcUnreachable, reason))
@@ -151,6 +154,7 @@ impl Kerberos {
             Some(realm) => format!("{service}/{host}@{realm}"),
             None => format!("{service}/{host}"),
         };
+
         let mut attempt = |name: ServerName<'_>, shown: &str| {
             let context = Context::new(library, self.ticket(library, state)?, name);
             let started = context.and_then(|mut context| {
@@ -159,6 +163,7 @@ impl Kerberos {
             });
             started.map_err(|status| cause::of_service(&status, shown, host))
         };
+
         match attempt(ServerName::Principal(&exact), exact.trim_end_matches('@')) {
             Err(
                 error @ SecurityError::Kerberos {
