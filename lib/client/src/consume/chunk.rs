@@ -89,7 +89,10 @@ impl StoredBatch {
     /// Returns the batch as it was received, if it has the current format, its CRC has been checked, and all its
     /// records are requested.
     pub fn whole(&self) -> Option<Batch<'_>> {
-        let batch = Batch::parse(&self.bytes).ok().filter(|_| self.is_verified)?;
+        if !self.is_verified {
+            return None;
+        }
+        let batch = Batch::parse(&self.bytes).ok()?;
         let is_inside = self.until.is_none_or(|until| batch.header.next_offset() <= until);
         (is_inside && batch.header.base_offset >= self.from).then_some(batch)
     }

@@ -86,6 +86,7 @@ pub(crate) fn decode_ranges(
     if !is_ascending {
         return Err(failed("the broker sent offsets that do not ascend".to_owned()));
     }
+
     let mut batches = Vec::new();
     let mut left = ranges;
     // The end of the previous batch serves as the start of the next, which the old record formats do not state.
@@ -98,6 +99,7 @@ pub(crate) fn decode_ranges(
         if batch.header.attributes.is_control() {
             continue;
         }
+
         batches.extend(left[..within].iter().map(|(first, last)| StoredBatch {
             topic_partition: partition.clone(),
             bytes: bytes.slice(batch.range()),

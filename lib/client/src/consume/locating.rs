@@ -95,13 +95,15 @@ impl Consumer {
     }
 
     fn start_reading(&mut self, locating: &UnlocatedPartition, located: LocatedRange) {
-        let (partition, open_transaction) = (&locating.plan.topic_partition, located.open_transaction());
+        let partition = &locating.plan.topic_partition;
+        let open_transaction = located.open_transaction();
         let bounds = format!("the log starts at {} and ends at {}", located.log_start, located.log_end);
         let Some((range, notice)) = locating.resolve(located) else {
             let reason = format!("the offset is out of range: {bounds}");
             let code = ErrorCode::OFFSET_OUT_OF_RANGE;
             return self.lose(partition, Error::broker(format!("read {partition}"), code, Some(&reason)));
         };
+
         for notice in notice.into_iter().chain(open_transaction) {
             self.notify(partition, notice);
         }
@@ -121,6 +123,7 @@ impl Consumer {
                 wake_at = Some(wake_at.map_or(at, |known| known.min(at)));
                 continue;
             }
+
             locating.is_asking = true;
             let leader = self
                 .client
@@ -129,8 +132,10 @@ impl Consumer {
                 .map(|(leader, _)| leader);
             by_leader.entry(leader).or_default().push(locating.plan.clone());
         }
+
         for plans in by_leader.into_values() {
-            let (client, isolation) = (self.client.clone(), self.options.isolation);
+            let client = self.client.clone();
+            let isolation = self.options.isolation;
             self.flights.spawn(async move {
                 RequestResult::Located(client.find_spans(&plans, isolation, RetryLimit::None).await)
             });

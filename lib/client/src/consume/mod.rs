@@ -232,6 +232,7 @@ impl Consumer {
             if self.locating.is_empty() && self.readings.values().all(PartitionReader::is_done) {
                 return Ok(None);
             }
+
             let sleep = async {
                 match wake_at {
                     Some(at) => tokio::time::sleep_until(at).await,
@@ -289,8 +290,10 @@ impl Consumer {
             }
         }
         drop(view);
+
         for partition in recreated {
-            let (code, reason) = (ErrorCode::UNKNOWN_TOPIC_ID, "the topic was deleted and created again");
+            let code = ErrorCode::UNKNOWN_TOPIC_ID;
+            let reason = "the topic was deleted and created again";
             self.lose(&partition, Error::broker(format!("read {partition}"), code, Some(reason)));
         }
     }
@@ -302,7 +305,8 @@ impl Consumer {
         outcome: FailureOutcome,
         error: Error,
     ) -> bool {
-        let (what, topic_partition) = (format!("read {topic_partition}"), topic_partition.clone());
+        let what = format!("read {topic_partition}");
+        let topic_partition = topic_partition.clone();
         match outcome {
             FailureOutcome::Again => true,
             FailureOutcome::Delayed => {
@@ -324,17 +328,20 @@ impl Consumer {
         if self.ready_bytes >= usize::try_from(self.options.max_bytes).unwrap_or(0) {
             return None;
         }
+
         self.may_fetch = false;
         self.lose_recreated_topics();
+
         let mut by_leader: BTreeMap<NodeId, Vec<fetch::FetchRange>> = BTreeMap::new();
         let mut open: Vec<(&TopicPartition, &PartitionReader)> =
-            self.readings.iter().filter(|(_, r)| !r.is_done() && !r.is_fetching).collect();
+            self.readings.iter().filter(|(_, reading)| !reading.is_done() && !reading.is_fetching).collect();
         open.sort_by_key(|(_, reading)| reading.served);
         for (topic_partition, reading) in open {
             if let Some(at) = reading.delay.retry_at.filter(|at| *at > now) {
                 wake_at = Some(wake_at.map_or(at, |known| known.min(at)));
                 continue;
             }
+
             let leader = self.client.view().leader(&topic_partition.topic, topic_partition.partition);
             let Some((leader, epoch)) = leader else {
                 self.stale_at.get_or_insert(now + self.client.options().retry_backoff);
@@ -354,22 +361,31 @@ impl Consumer {
                 by_leader.entry(leader).or_default().push(wanted);
             }
         }
+
         for (leader, wanted) in by_leader {
-            self.busy.insert(leader);
-            for wanted in &wanted {
-                if let Some(reading) = self.readings.get_mut(&wanted.topic_partition) {
-                    reading.is_fetching = true;
-                }
-            }
-            let (client, options) = (self.client.clone(), self.options.clone());
-            self.flights.spawn(async move {
-                let partitions = wanted.iter().map(|wanted| wanted.topic_partition.clone()).collect();
-                let outcome = fetch::fetch(&client, leader, &wanted, &options).await;
-                RequestResult::Fetched { leader, partitions, outcome }
-            });
+            self.spawn_fetch(leader, wanted);
         }
+
         let stale_at = *self.stale_at.get_or_insert(now + METADATA_MAX_AGE);
         Some(wake_at.map_or(stale_at, |at| at.min(stale_at)))
+    }
+
+    /// Sends one fetch request in the background, and marks the broker and the partitions as busy.
+    fn spawn_fetch(&mut self, leader: NodeId, wanted: Vec<fetch::FetchRange>) {
+        self.busy.insert(leader);
+        for range in &wanted {
+            if let Some(reading) = self.readings.get_mut(&range.topic_partition) {
+                reading.is_fetching = true;
+            }
+        }
+
+        let client = self.client.clone();
+        let options = self.options.clone();
+        self.flights.spawn(async move {
+            let partitions = wanted.iter().map(|range| range.topic_partition.clone()).collect();
+            let outcome = fetch::fetch(&client, leader, &wanted, &options).await;
+            RequestResult::Fetched { leader, partitions, outcome }
+        });
     }
 
     /// Updates the leaders of the partitions. Gives up partitions that no longer exist. Fails if the login fails while a
@@ -378,6 +394,7 @@ impl Consumer {
         if self.stale_at.is_none_or(|at| at > Instant::now()) {
             return Ok(());
         }
+
         self.stale_at = None;
         let names: BTreeSet<Arc<str>> =
             self.assignment().map(|topic_partition| Arc::clone(&topic_partition.topic)).collect();
@@ -392,6 +409,7 @@ impl Consumer {
                     return Ok(());
                 }
             };
+
         for (topic, known) in &mut self.watched {
             let count = self.client.view().topic(topic).map_or(0, |topic| topic.partitions.len());
             if count > *known {
@@ -399,6 +417,7 @@ impl Consumer {
                 self.events.push_back(ReadEvent::Grown { topic: Arc::clone(topic), before, count });
             }
         }
+
         let is_led = |topic_partition: &TopicPartition| {
             self.client.view().leader(&topic_partition.topic, topic_partition.partition).is_some()
         };

@@ -176,21 +176,25 @@ impl Client {
         );
         let offset =
             |found: &FoundOffsets, plan: &ReadPlan| found.get(&plan.topic_partition)?.as_ref().ok()?.offset;
+
         // A retry can change the order of the lookups. Records that arrive in between must not look like an open transaction.
         let is_held = |plan: &&ReadPlan| {
             offset(&ends, plan).is_some_and(|end| Some(end) < offset(&high_watermarks, plan))
         };
         let held = plans.iter().filter(is_held).collect();
         ends.extend(look_up(Lookup::End, held).await);
+
         // The times come after the ends: if no record is that recent, none before the end may be.
         let is_available = |plan: &&ReadPlan| ends.get(&plan.topic_partition).is_some_and(Result::is_ok);
         let available: Vec<_> = plans.iter().filter(is_available).collect();
         let (at_start, at_stop) =
             tokio::join!(look_up(Lookup::StartTime, available.clone()), look_up(Lookup::StopTime, available));
+
         let answers = [high_watermarks, ends, starts, at_start, at_stop];
         let located = |plan: &ReadPlan| Ok(span(plan, answers.each_ref().map(|found| offset(found, plan))));
         let mut spans: BTreeMap<_, _> =
             plans.iter().map(|plan| (plan.topic_partition.clone(), located(plan))).collect();
+        // A failed lookup replaces the range of its partition. The order is reversed so that the first error wins.
         let results = answers.into_iter().rev().flatten();
         spans.extend(results.filter_map(|(partition, found)| Some((partition, Err(found.err()?)))));
         spans
@@ -223,7 +227,9 @@ pub(super) fn span(
     plan: &ReadPlan,
     [high_watermark, end, begin, at_start, at_stop]: [Option<Offset>; 5],
 ) -> LocatedRange {
-    let (end, begin) = (end.unwrap_or(Offset::ZERO), begin.unwrap_or(Offset::ZERO));
+    let end = end.unwrap_or(Offset::ZERO);
+    let begin = begin.unwrap_or(Offset::ZERO);
+
     let from = match plan.start {
         StartAt::Earliest => begin,
         StartAt::Latest => end,
@@ -239,6 +245,7 @@ pub(super) fn span(
         Some(StopBefore::Timestamp(_)) => at_stop,
         None => None,
     };
+
     let until = [plan.to_the_end.then_some(end), stop].into_iter().flatten().min();
     let log_end = high_watermark.map_or(end, |high_watermark| high_watermark.max(end));
     let wanted_end = if plan.to_the_end { stop.map_or(log_end, |stop| stop.min(log_end)) } else { end };

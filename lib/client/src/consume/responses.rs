@@ -40,18 +40,20 @@ impl Consumer {
                 reading.is_fetching = false;
             }
         }
+
         let fetched = match outcome {
             Ok(fetched) => fetched,
             Err(error) if retry::after(&error, 0) == RetryDecision::GiveUp => return Err(error),
             Err(error) => {
-                let (code, reason) =
-                    (error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION), error.to_string());
+                let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
+                let reason = error.to_string();
                 for partition in partitions {
                     self.postpone(partition, Error::broker(format!("read {partition}"), code, Some(&reason)));
                 }
                 return Ok(());
             }
         };
+
         for broker in fetched.endpoints {
             self.client.view().learn_broker(broker);
         }
@@ -107,6 +109,7 @@ impl Consumer {
         if self.options.isolation != IsolationLevel::ReadCommitted || !(stable..end).contains(&reading.next) {
             return;
         }
+
         let (since, is_reported) = reading.blocked.get_or_insert((Instant::now(), false));
         if since.elapsed() >= OPEN_TRANSACTION_AFTER && !std::mem::replace(is_reported, true) {
             self.notify(partition, ReadNotice::BehindTransaction(stable..end));
@@ -130,10 +133,14 @@ impl Consumer {
             batch_max_bytes: self.options.batch_max_bytes,
         };
         let decode::DecodedPart { batches, next, last_epoch, mut damage } = decode::decode(&part, bytes);
+
         if next > from {
             self.served += 1;
-            (reading.next, reading.last_epoch) = (next, last_epoch);
-            (reading.served, reading.blocked) = (self.served, None);
+            reading.next = next;
+            reading.last_epoch = last_epoch;
+            reading.served = self.served;
+            reading.blocked = None;
+
             let marks = LogMarks {
                 start: answer.log_start_offset,
                 last_stable: answer.last_stable_offset,
@@ -146,6 +153,7 @@ impl Consumer {
             let reason = format!("the batches for offset {from} end before it");
             damage.get_or_insert(Error::Records { what: format!("read {topic_partition}"), reason });
         }
+
         if let Some(error) = damage {
             self.lose(topic_partition, error);
         }
@@ -159,6 +167,7 @@ impl Consumer {
             reading.delay.retry_at = None;
             return;
         }
+
         let code = match answer.error {
             // A leader also returns this if it does not know the epoch of the last batch.
             ErrorCode::OFFSET_OUT_OF_RANGE if reading.last_epoch.take().is_some() => return,
@@ -171,6 +180,7 @@ impl Consumer {
         if retry::after_code(code, reading.delay.attempt) == RetryDecision::GiveUp {
             return self.lose(topic_partition, error);
         }
+
         let named = answer.current_leader;
         if let (Some(leader), Some(epoch)) = (named.leader, named.epoch) {
             self.client.view().learn_leader(&topic_partition.topic, topic_partition.partition, leader, epoch);
