@@ -59,12 +59,15 @@ impl KerberosOptions {
     pub fn set_login(&mut self, entry: &JaasEntry) -> Result<(), &'static str> {
         let text = |name| entry.option(name).and_then(filled);
         let is_on = |name| entry.option(name).is_some_and(|value| value.eq_ignore_ascii_case("true"));
+
         self.has_module = true;
         self.service_of_module = text("serviceName");
         self.principal = text("principal");
         self.cache = text("ticketCache");
         self.prefers_cache = is_on("useTicketCache");
-        let keytab = text("keyTab").filter(|_| is_on("useKeyTab") || !self.prefers_cache);
+
+        let wants_keytab = is_on("useKeyTab") || !self.prefers_cache;
+        let keytab = if wants_keytab { text("keyTab") } else { None };
         self.keytab = keytab.map(|name| PathBuf::from(without_file_scheme(&name)));
         let lacks_keytab = is_on("useKeyTab") && self.keytab.is_none();
         // Java needs the principal too. The first one in the default keytab may be that of the machine.

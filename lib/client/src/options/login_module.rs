@@ -17,6 +17,7 @@ const OAUTH_OPTIONS: [&str; 4] = ["clientId", "clientSecret", "scope", "unsecure
 pub(super) fn apply(options: &mut Options, line: &str) -> Result<(), InvalidValue> {
     let of_file = |why| jaas::parse(&jaas::section(line, "KafkaClient").ok_or(why)?);
     let entry = jaas::parse(line).or_else(of_file).map_err(InvalidValue::Refused)?;
+
     let sasl = options.security.sasl_mut();
     let is_used: fn(&str) -> bool = match entry.module.as_str() {
         "PlainLoginModule" | "ScramLoginModule" => {
@@ -48,6 +49,7 @@ pub(super) fn apply(options: &mut Options, line: &str) -> Result<(), InvalidValu
             return Ok(());
         }
     };
+
     let unused = entry.options.iter().filter(|(name, _)| !is_used(name) && name != "serviceName");
     sasl.unsupported.extend(unused.map(|(name, _)| format!("the option {name} of sasl.jaas.config")));
     Ok(())
@@ -60,19 +62,26 @@ fn is_tls_option(name: &str) -> bool {
 fn apply_oauth(sasl: &mut SaslOptions, entry: &JaasEntry) -> Result<(), InvalidValue> {
     let oauth = &mut sasl.oauth;
     // As in Java, the properties take precedence over these options, whatever their order.
-    let option = |name: &'static str| entry.option(name).filter(|_| !oauth.replaced_options.contains(&name));
-    let (id, secret, scope) = (option("clientId"), option("clientSecret"), option("scope"));
+    let option =
+        |name: &'static str| if oauth.replaced_options.contains(&name) { None } else { entry.option(name) };
+    let id = option("clientId");
+    let secret = option("clientSecret");
+    let scope = option("scope");
+
     oauth.client_id = id.and_then(filled).or(oauth.client_id.take());
     oauth.client_secret = secret.and_then(hidden).or(oauth.client_secret.take());
     oauth.scope = scope.and_then(filled).or(oauth.scope.take());
     oauth.unsecured_subject = entry.option("unsecuredLoginStringClaim_sub").and_then(filled);
     oauth.strimzi = strimzi::StrimziOptions::of(entry);
     oauth.extensions.extend(extensions(&entry.options));
+
     // As in Java, TLS settings among the options apply to the token endpoint, not to the brokers.
     let mut endpoint = Options::default();
     *endpoint.security.tls_mut() = oauth.endpoint_tls.clone();
     for (name, value) in entry.options.iter().filter(|(name, _)| is_tls_option(name)) {
-        find(name).map(|property| property.apply(&mut endpoint, name, value)).transpose()?;
+        if let Some(property) = find(name) {
+            property.apply(&mut endpoint, name, value)?;
+        }
     }
     oauth.endpoint_tls = endpoint.security.tls().clone();
     Ok(())

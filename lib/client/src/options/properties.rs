@@ -375,7 +375,8 @@ fn refuse_if_set(value: &str, why: &'static str) -> Result<(), InvalidValue> {
 
 /// Handles the name of a Java class. Kafka's own classes follow from the other properties.
 fn class(options: &mut Options, property: &str, value: &str) {
-    let (class, sasl) = (value.trim(), options.security.sasl_mut());
+    let class = value.trim();
+    let sasl = options.security.sasl_mut();
     let of_msk = class.strip_prefix(aws::PACKAGE);
     let signs_tokens = of_msk == Some(".IAMOAuthBearerLoginCallbackHandler");
     if property == "sasl.login.callback.handler.class" {
@@ -386,6 +387,7 @@ fn class(options: &mut Options, property: &str, value: &str) {
             _ => LoginHandler::Kafka,
         };
     }
+
     let is_known = signs_tokens || class == strimzi::HANDLER || of_msk == Some(".IAMClientCallbackHandler");
     if !is_known && !class.is_empty() && !class.starts_with("org.apache.kafka.") {
         sasl.unsupported.push(format!("the class {class} of {property}"));

@@ -124,8 +124,10 @@ impl ServiceUrl {
             Some((login, rest)) => (Some(Secret::new(login)), rest),
             None => (None, rest),
         };
+
         let uri: Uri = format!("{scheme}://{rest}").parse().ok()?;
-        let (host, authority) = (uri.host()?, uri.authority()?.as_str());
+        let host = uri.host()?;
+        let authority = uri.authority()?.as_str();
         let has_valid_port = authority == host || uri.port_u16().is_some_and(|port| port != 0);
         (!host.is_empty() && has_valid_port && !rest.contains(['?', '#'])).then_some(Self { uri, login })
     }

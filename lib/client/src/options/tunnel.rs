@@ -100,7 +100,7 @@ impl Tunnel {
         let host = target.host.to_ascii_lowercase();
         let is_named =
             |name: &String| host == *name || name.starts_with('.') && host.ends_with(name.as_str());
-        self.proxy.as_ref().filter(|_| !self.bypass.iter().any(is_named))
+        if self.bypass.iter().any(is_named) { None } else { self.proxy.as_ref() }
     }
 
     pub(super) fn set_map(&mut self, value: &str) -> Result<(), InvalidValue> {
