@@ -176,7 +176,8 @@ impl PartitionQueue {
 
     /// Returns the time from which something can be sent, or `None` if there are no records or a response must come first.
     pub fn ready_at(&self, linger: Duration, full_at: usize, now: Instant) -> Option<Instant> {
-        let (index, is_full) = (self.next_index(), self.waiting_bytes >= full_at);
+        let index = self.next_index();
+        let is_full = self.waiting_bytes >= full_at;
         if self.is_in_flight() {
             let is_known =
                 self.sequence.is_some() && self.acknowledged_at.is_some_and(|at| now < at + KNOWN_FOR);
@@ -189,6 +190,7 @@ impl PartitionQueue {
             let has_batch = is_full || index < self.batches.len();
             return (is_known && is_last && has_batch && index < IN_FLIGHT_MAX).then_some(now);
         }
+
         if !self.batches.is_empty() {
             return self.retry_at.or(Some(now));
         }
@@ -273,17 +275,23 @@ impl PartitionQueue {
             self.sequence = self.sequence_at(1);
             self.batches.pop_front()?.batch.finish(Ok((partition, offset)));
             for part in self.batches.iter_mut().take_while(|queued| queued.shares_doubt) {
-                (part.may_be_written, part.shares_doubt) = (false, false);
+                part.may_be_written = false;
+                part.shares_doubt = false;
             }
-            (self.retry_at, self.acknowledged_at) = (None, Some(now));
+            self.retry_at = None;
+            self.acknowledged_at = Some(now);
             self.await_turn(now);
         }
-        let is_in_flight = self.is_in_flight();
-        let head = self.batches.front_mut().filter(|_| !is_in_flight)?;
+
+        if self.is_in_flight() {
+            return None;
+        }
+        let head = self.batches.front_mut()?;
         let BatchState::Failed(failed) = std::mem::replace(&mut head.state, BatchState::Ready) else {
             return None;
         };
-        (head.attempt, head.failure) = (head.attempt + 1, Some(Arc::clone(&failed.error)));
+        head.attempt += 1;
+        head.failure = Some(Arc::clone(&failed.error));
         Some(failed)
     }
 
@@ -336,7 +344,9 @@ impl PartitionQueue {
                 pending.ticket.send(Err(Arc::clone(error)));
             }
         }
-        self.oldest = self.oldest.filter(|_| !self.waiting.is_empty());
+        if self.waiting.is_empty() {
+            self.oldest = None;
+        }
     }
 
     /// Fails all waiting records.

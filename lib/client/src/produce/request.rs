@@ -140,6 +140,7 @@ async fn send(
     if version >= BY_ID && batches.iter().any(|(key, _)| !ids.contains_key(&key.topic)) {
         version = BY_ID - 1;
     }
+
     let mut topics: BTreeMap<&Arc<str>, Vec<ProducePartition>> = BTreeMap::new();
     for (key, bytes) in batches {
         let partition = ProducePartition { index: key.partition, records: Some(bytes.clone()) };
@@ -151,6 +152,7 @@ async fn send(
     };
     let names: BTreeMap<TopicRef, Arc<str>> =
         topics.keys().map(|topic| (reference(topic), Arc::clone(topic))).collect();
+
     let wait = client.options().request_timeout;
     let request = ProduceRequest {
         transactional_id: transactional_id.map(wire_text),
@@ -161,12 +163,14 @@ async fn send(
             .map(|(topic, partitions)| ProduceTopic { topic: reference(topic), partitions })
             .collect(),
     };
+
     // If a request waits for replicas, the broker responds at the deadline, so the client must wait a little longer.
     let wait = (wait + wait / 2).min(until.saturating_duration_since(Instant::now()));
     if acks == Acks::None {
         connection.send_only(PRODUCE, version, wait, &|header| request.encode(header)).await?;
         return Ok(ProduceResults::default());
     }
+
     let address = connection.address().clone();
     let encode = |header: &RequestHeader| request.encode(header);
     let answer = connection.exchange_with_throttle(PRODUCE, version, wait, &encode);

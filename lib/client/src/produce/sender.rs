@@ -118,6 +118,7 @@ pub(super) async fn run(
         throttled: BTreeMap::new(),
         flushers: Vec::new(),
     };
+
     let mut intake = Vec::with_capacity(DEQUEUE_MAX);
     loop {
         let wake_at = sender.dispatch();
@@ -182,14 +183,16 @@ impl Sender {
         if let Some(error) = &self.broken {
             return records.for_each(|pending| pending.ticket.send(Err(Arc::clone(error))));
         }
+
         let count = self.client.view().topic(&name).map(|topic| topic.partitions.len());
         let topic = self.topics.entry(Arc::clone(&name)).or_default();
         // The metadata can arrive before the task that asked for it ends, and a record must not overtake waiting ones.
-        let count = count.filter(|_| topic.unassigned.is_empty());
+        let count = if topic.unassigned.is_empty() { count } else { None };
         let Some(count) = count.and_then(|count| i32::try_from(count).ok()).filter(|count| *count > 0) else {
             topic.unassigned.extend(records);
             return self.want_metadata(name, Duration::ZERO);
         };
+
         let mut last: Option<(_, &mut PartitionQueue)> = None;
         for pending in records {
             let record = &pending.record;
@@ -201,13 +204,11 @@ impl Sender {
                 .unwrap_or_else(|| topic.spread.select(record.size(), count, has_leader));
             if !(0..count).contains(&partition.0) {
                 let what = format!("write to {name}-{partition}");
-                pending.ticket.send(Err(Arc::new(Error::broker(
-                    what,
-                    ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
-                    None,
-                ))));
+                let error = Error::broker(what, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None);
+                pending.ticket.send(Err(Arc::new(error)));
                 continue;
             }
+
             let queue = match last {
                 Some((id, queue)) if id == partition => queue,
                 _ => self.partitions.entry(TopicPartition::new(Arc::clone(&name), partition)).or_default(),
@@ -231,6 +232,7 @@ impl Sender {
         if self.partitions.values().all(PartitionQueue::is_idle) {
             return wake_at;
         }
+
         if self.scope.is_none() && self.partitions.values().any(|queue| queue.has_exhausted(self.identity)) {
             self.identity = None;
         }
@@ -239,6 +241,7 @@ impl Sender {
             self.identify();
         }
         self.add_to_transaction();
+
         let linger = if self.flushers.is_empty() { self.options.linger } else { Duration::ZERO };
         let mut by_connection: BTreeMap<LeaderConnection, Vec<TopicPartition>> = BTreeMap::new();
         let mut is_leaderless = false;
@@ -252,37 +255,39 @@ impl Sender {
             if !is_added || self.broken.is_some() || (needs_id && queue.head().is_none()) {
                 continue;
             }
-            match self.client.view().leader(&key.topic, key.partition) {
-                Some((leader, _)) => {
-                    if let Some(until) = self.throttled.get(&leader).filter(|until| **until > now) {
-                        queue.await_throttle(now, *until);
-                        wake_at = earlier(wake_at, *until);
-                        continue;
-                    }
-                    // A batch that is being retried must not delay other partitions.
-                    let usage = if queue.head().is_some_and(|head| head.attempt > 0) {
-                        ConnectionUse::Repeated
-                    } else {
-                        ConnectionUse::Produce
-                    };
-                    by_connection.entry((leader, usage)).or_default().push(key.clone());
-                }
-                None => {
-                    self.stale.insert(Arc::clone(&key.topic));
-                    is_leaderless = true;
-                }
+
+            let leader = self.client.view().leader(&key.topic, key.partition);
+            let Some((leader, _)) = leader else {
+                self.stale.insert(Arc::clone(&key.topic));
+                is_leaderless = true;
+                continue;
+            };
+            if let Some(until) = self.throttled.get(&leader).filter(|until| **until > now) {
+                queue.await_throttle(now, *until);
+                wake_at = earlier(wake_at, *until);
+                continue;
             }
+
+            // A batch that is being retried must not delay other partitions.
+            let is_retry = queue.head().is_some_and(|head| head.attempt > 0);
+            let usage = if is_retry { ConnectionUse::Repeated } else { ConnectionUse::Produce };
+            by_connection.entry((leader, usage)).or_default().push(key.clone());
         }
+
         for (connection, keys) in by_connection {
             self.send_requests(connection, keys, now);
         }
+
         if is_leaderless {
             self.refresh_at = earlier(self.refresh_at, now + self.client.options().retry_backoff);
         } else if self.refresh_at.is_none() && !self.is_refreshing {
             self.stale.extend(self.topics.keys().cloned());
             self.refresh_at = Some(now + METADATA_MAX_AGE);
         }
-        self.refresh_at.filter(|_| !self.is_refreshing).into_iter().fold(wake_at, earlier)
+        match self.refresh_at {
+            Some(at) if !self.is_refreshing => earlier(wake_at, at),
+            _ => wake_at,
+        }
     }
 
     fn handle_result(&mut self, completed: RequestResult) {
@@ -331,9 +336,11 @@ impl Sender {
 
     /// Adds partitions that have records for the first time to the transaction.
     fn add_to_transaction(&mut self) {
-        let Some(scope) = self.scope.clone().filter(|_| !self.is_adding && self.broken.is_none()) else {
+        if self.is_adding || self.broken.is_some() {
             return;
-        };
+        }
+        let Some(scope) = self.scope.clone() else { return };
+
         let keys: Vec<TopicPartition> = {
             let added = scope.added();
             let has_news =
@@ -343,6 +350,7 @@ impl Sender {
         if keys.is_empty() {
             return;
         }
+
         self.is_adding = true;
         let client = self.client.clone();
         self.flights.spawn(async move { RequestResult::Added(add_partitions(&client, &scope, &keys).await) });
@@ -383,10 +391,14 @@ impl Sender {
     }
 
     fn refresh_if_due(&mut self, now: Instant) -> Option<Instant> {
-        let at = self.refresh_at.filter(|_| !self.is_refreshing)?;
+        if self.is_refreshing {
+            return None;
+        }
+        let at = self.refresh_at?;
         if at > now {
             return Some(at);
         }
+
         self.refresh_at = None;
         self.is_refreshing = true;
         let topics: Vec<Arc<str>> = std::mem::take(&mut self.stale).into_iter().collect();
@@ -410,6 +422,7 @@ impl Sender {
                 BTreeMap::new()
             }
         };
+
         for name in topics {
             let Some(topic) = self.topics.get_mut(name) else { continue };
             let is_known = self.client.view().topic(name).is_some();
@@ -419,17 +432,15 @@ impl Sender {
                 self.enqueue(waiting, Instant::now());
                 continue;
             }
+
             let attempt = topic.attempts;
             topic.attempts += 1;
             let pause = retry::pause(self.client.options(), attempt, rand::random());
-            let error = failed.get(&**name).map(|code| {
-                (
-                    retry::after_code(*code, attempt),
-                    Error::broker(Attempt::on_topic("write to", name), *code, None),
-                )
-            });
-            match error {
-                Some((RetryDecision::GiveUp, error)) => self.give_up_topic(name, &Arc::new(error)),
+            match failed.get(&**name) {
+                Some(&code) if retry::after_code(code, attempt) == RetryDecision::GiveUp => {
+                    let error = Error::broker(Attempt::on_topic("write to", name), code, None);
+                    self.give_up_topic(name, &Arc::new(error));
+                }
                 _ => self.want_metadata(Arc::clone(name), pause),
             }
         }

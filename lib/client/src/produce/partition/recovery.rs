@@ -34,7 +34,8 @@ impl PartitionQueue {
     pub(super) fn split_at(&mut self, index: usize, record: usize) -> bool {
         let first = &mut self.batches[index];
         let Some(batch) = first.batch.split_off(record) else { return false };
-        let (may_be_written, second) = (first.may_be_written, QueuedBatch::new(batch, first.since));
+        let may_be_written = first.may_be_written;
+        let second = QueuedBatch::new(batch, first.since);
         self.batches
             .insert(index + 1, QueuedBatch { may_be_written, shares_doubt: may_be_written, ..second });
         true

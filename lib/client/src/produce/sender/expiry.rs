@@ -22,11 +22,12 @@ impl Sender {
     /// Fails expired records that are not in a pending request.
     pub(super) fn expire(&mut self, now: Instant) {
         let limit = self.options.delivery_timeout;
-        let mut last = None;
+        let mut last_error = None;
         for (key, queue) in &mut self.partitions {
             if queue.expires_at(limit).is_none_or(|at| at > now) {
                 continue;
             }
+
             let what = format!("write to {key}");
             let reach = format!("reach the leader of {key}");
             let has_leader = self.client.view().leader(&key.topic, key.partition).is_some();
@@ -43,15 +44,17 @@ impl Sender {
             };
             let timed_out =
                 || Error::TimedOut { what: what.clone(), after: limit, source: Box::new(source()) };
+
             let not_sent = Arc::new(Error::NotSent(Box::new(timed_out())));
             if queue.head().is_some() {
                 let error =
                     if queue.may_be_written() { Arc::new(timed_out()) } else { Arc::clone(&not_sent) };
-                queue.fail(last.insert(error));
+                queue.fail(last_error.insert(error));
             }
             queue.fail_expired(limit, now, &not_sent);
-            last.get_or_insert(not_sent);
+            last_error.get_or_insert(not_sent);
         }
+
         for (name, topic) in &mut self.topics {
             let is_over = |pending: &PendingRecord| pending.since + limit <= now;
             let count = topic.unassigned.iter().take_while(|pending| is_over(pending)).count();
@@ -59,11 +62,14 @@ impl Sender {
                 let what = format!("find the leaders of topic \"{name}\"");
                 let source = Box::new(Error::broker(what.clone(), ErrorCode::REQUEST_TIMED_OUT, None));
                 let error = Error::NotSent(Box::new(Error::TimedOut { what, after: limit, source }));
-                let error = last.insert(Arc::new(error));
+                let error = last_error.insert(Arc::new(error));
                 pending.ticket.send(Err(Arc::clone(error)));
             }
         }
-        if let Some(error) = last.filter(|_| self.scope.is_some()) {
+
+        if self.scope.is_some()
+            && let Some(error) = last_error
+        {
             // Lost records cannot be replaced, so the transaction can only be aborted.
             self.fail_permanently(&error);
         }

@@ -38,20 +38,24 @@ impl Sender {
             if batches.is_empty() {
                 return;
             }
+
             let mut until = now + FLIGHT_MIN;
             for (key, _) in &batches {
                 let queue = &self.partitions[key];
                 until =
                     queue.head().map_or(until, |head| until.max(head.since + self.options.delivery_timeout));
-                ready.extend(
-                    queue.ready_at(Duration::ZERO, self.options.batch_max_bytes, now).map(|_| key.clone()),
-                );
+                if queue.ready_at(Duration::ZERO, self.options.batch_max_bytes, now).is_some() {
+                    ready.push_back(key.clone());
+                }
             }
             let pending = self.in_flight.entry(connection).or_default();
             *pending += 1;
             // The broker answers the earlier requests first, and a slow connection is no reason to give up.
             until += self.options.delivery_timeout * (*pending as u32 - 1);
-            let (client, acks, scope) = (self.client.clone(), self.options.acks, self.scope.clone());
+
+            let client = self.client.clone();
+            let acks = self.options.acks;
+            let scope = self.scope.clone();
             let request = self.requests;
             self.flights.spawn(async move {
                 let keys = batches.iter().map(|(key, _)| key.clone()).collect();
@@ -61,6 +65,7 @@ impl Sender {
                 RequestResult::Produced { connection, request, keys, outcome }
             });
         }
+
         for key in ready {
             if let Some(queue) = self.partitions.get_mut(&key).filter(|queue| !queue.is_in_flight()) {
                 queue.await_turn(now);
@@ -72,15 +77,18 @@ impl Sender {
     fn fill_request(&mut self, ready: &mut VecDeque<TopicPartition>) -> Vec<(TopicPartition, Bytes)> {
         let wall_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis());
         let limit = self.client.options().request_max_bytes;
-        let names =
+        let id_bytes =
             self.client.options().client_id.len() + self.scope.as_ref().map_or(0, |scope| scope.id.len());
-        let (mut batches, mut bytes) = (Vec::new(), FIELD_BYTES + names);
+        let header_bytes = FIELD_BYTES + id_bytes;
+
+        let mut batches = Vec::new();
+        let mut bytes = header_bytes;
         while let Some(key) = ready.pop_front() {
             let fields = FIELD_BYTES + key.topic.len();
             let rules = BatchRules {
                 codec: self.options.codec,
                 max_bytes: self.options.batch_max_bytes,
-                fitting_bytes: limit.unwrap_or(usize::MAX).saturating_sub(FIELD_BYTES + names + fields),
+                fitting_bytes: limit.unwrap_or(usize::MAX).saturating_sub(header_bytes + fields),
                 identity: self.identity,
                 wall_ms: i64::try_from(wall_ms).unwrap_or(i64::MAX),
                 is_transactional: self.scope.is_some(),
@@ -90,6 +98,7 @@ impl Sender {
                 continue;
             }
             let Some(size) = queue.prepare(&rules) else { continue };
+
             if size > rules.fitting_bytes {
                 if !queue.is_in_flight() {
                     let reason = format!(
@@ -109,6 +118,7 @@ impl Sender {
                 }
                 continue;
             }
+
             bytes += fields + size;
             if bytes > limit.unwrap_or(REQUEST_BYTES) && !batches.is_empty() {
                 ready.push_front(key);

@@ -101,10 +101,12 @@ impl Sender {
     /// Retries a batch or gives it up.
     fn refused(&mut self, key: &TopicPartition, failed: &FailedAttempt) {
         let Some(queue) = self.partitions.get_mut(key) else { return };
-        let (error, attempt) = (&failed.error, queue.head().map_or(0, |head| head.attempt - 1));
+        let error = &failed.error;
+        let attempt = queue.head().map_or(0, |head| head.attempt - 1);
         if self.broken.is_some() {
             return queue.fail(error);
         }
+
         let verdict = match error.code() {
             Some(ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE) if queue.split() => {
                 return;
@@ -120,6 +122,7 @@ impl Sender {
             }
             _ => retry::after(error, attempt),
         };
+
         let RetryDecision::Again(stale) = verdict else {
             let is_sequence_lost = matches!(
                 error.code(),
@@ -140,6 +143,7 @@ impl Sender {
             }
             return;
         };
+
         let leader = failed.response.as_ref().map(|answer| answer.current_leader);
         let mut pause = retry::pause(self.client.options(), attempt, rand::random());
         match leader.and_then(|named| Some((named.leader?, named.epoch?))) {
