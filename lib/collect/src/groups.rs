@@ -45,12 +45,14 @@ pub async fn group_positions(
     if names.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let (groups, consumed) = client.describe_consumers(names).await?;
     let has_silent_leader = |partition: &TopicPartition| {
         let leader = client.view().leader(&partition.topic, partition.partition);
         leader.is_some_and(|(leader, _)| silent.contains(&leader))
     };
-    let (mut asked, mut skipped) = (BTreeMap::new(), BTreeMap::new());
+    let mut asked = BTreeMap::new();
+    let mut skipped = BTreeMap::new();
     for (name, consumed) in consumed {
         let unreachable = consumed.map(|consumed| {
             let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
@@ -60,6 +62,7 @@ pub async fn group_positions(
         });
         skipped.insert(name, unreachable);
     }
+
     let mut answered = client.positions(asked, Bounds::OfUnread).await;
     let mut positions = |name: &str| -> Result<Positions, Error> {
         let skipped = skipped.remove(name).transpose()?.unwrap_or_default().into_iter();
@@ -301,15 +304,20 @@ fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
         let mut lagging: Vec<_> =
             seen.positions.iter().filter(|(_, position)| position.lag() > Some(0)).collect();
         lagging.sort_by_key(|(_, position)| Reverse(position.lag()));
+
         let unread = lagging.into_iter().filter_map(|(partition, position)| {
-            let times = seen.times.partitions.get(partition).filter(|times| times.next.is_none())?;
+            let times = seen.times.partitions.get(partition)?;
+            if times.next.is_some() || position.log.end.is_none() {
+                return None;
+            }
+            let offset = position.next_offset()?;
             let is_stalled = times.committed.at_ms < seen.at_ms;
             let may_be_markers = is_stalled && position.lag() <= Some(MARKERS_MAX);
-            let offset = position.next_offset().filter(|_| position.log.end.is_some())?;
             let record = WantedRecord { observation, partition: partition.clone(), offset, may_be_markers };
             let is_estimated = times.unread.is_some_and(|unread| unread.is_exact);
             (is_stalled || !is_estimated).then_some((is_stalled, record))
         });
+
         let orphaned = seen.orphaned().into_iter().filter_map(|(partition, offset)| {
             let record =
                 WantedRecord { observation, partition: partition.clone(), offset, may_be_markers: false };
@@ -317,6 +325,7 @@ fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
         });
         wanted.extend(unread.chain(orphaned).enumerate());
     }
+
     wanted.sort_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
     wanted.into_iter().map(|(_, (_, record))| record).collect()
 }

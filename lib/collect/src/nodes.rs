@@ -230,6 +230,7 @@ pub async fn probe_voters(client: &Client) -> Vec<VoterProbe> {
         return knock_all(client, listed.into_iter().map(|(id, address)| (Some(id), address)).collect())
             .await;
     }
+
     let mut asked = JoinSet::from_iter(listed.into_iter().map(|(id, _)| {
         let client = client.clone();
         timeout(wait, async move {
@@ -244,6 +245,7 @@ pub async fn probe_voters(client: &Client) -> Vec<VoterProbe> {
         let list = VOTER_KEYS.iter().find_map(|key| values.get(*key).filter(|list| !list.is_empty()));
         configured.extend(list.into_iter().flat_map(|list| list.split(',')).filter_map(parse_voter));
     }
+
     let probes = knock_all(client, configured).await;
     // The bootstrap servers of a dynamic quorum have no ids, and may be only some of the voters.
     if let Some(running) = probes.iter().find(|probe| probe.id.is_none() && probe.process == Process::Running)
@@ -319,15 +321,18 @@ pub async fn configs(
     targets: &[ConfigTarget],
     keys: Option<&'static [&'static str]>,
 ) -> (BTreeMap<String, Settings>, Vec<(String, Error)>) {
-    let (mut known, mut errors) = (BTreeMap::new(), Vec::new());
+    let mut known = BTreeMap::new();
+    let mut errors = Vec::new();
     if targets.is_empty() {
         return (known, errors);
     }
+
     let described =
         match client.describe_all_configs(targets, ConfigDetail { keys, ..ConfigDetail::default() }).await {
             Ok(described) => described,
             Err(error) => return (known, vec![("configs".to_owned(), error)]),
         };
+
     for (target, entries) in described {
         let is_own = |source| match target {
             ConfigTarget::Broker(_) => !matches!(source, ConfigSource::Default | ConfigSource::Static),

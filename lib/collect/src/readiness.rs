@@ -97,21 +97,21 @@ async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedR
     let mut known = Vec::new();
     for id in brokers {
         let wanted = names.as_ref().map_or(Topics::All, |names| Topics::Named(names));
-        let Ok(Ok(answer)) =
-            timeout(client.options().lengthened(NODE_WAIT), client.metadata_bytes(Route::Broker(id), wanted))
-                .await
-        else {
+        let wait = client.options().lengthened(NODE_WAIT);
+        let Ok(Ok(answer)) = timeout(wait, client.metadata_bytes(Route::Broker(id), wanted)).await else {
             return Some(format!("broker {id} does not answer"));
         };
         let Ok(answer) = answer.decode() else {
             return Some(format!("broker {id} sent an invalid response"));
         };
+
         let topics: Vec<Topic> = answer.topics.into_iter().filter_map(Topic::of).collect();
         match topics.iter().map(|topic| under_replicated(topic, added)).sum::<usize>() {
             0 => known.push((id, topics.iter().map(|topic| topic.partitions.len()).sum())),
             behind => return Some(format!("broker {id} reports {behind} under-replicated partitions")),
         }
     }
+
     let knows_nothing = topic.is_none() && known.iter().all(|(_, partitions)| *partitions == 0);
     if knows_nothing && client.profile().await.store == MetadataStore::ZooKeeper {
         // A new controller sends the list of brokers before the partitions. Only the disks show that there are some.

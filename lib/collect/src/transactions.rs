@@ -43,13 +43,15 @@ pub async fn blocking_transactions(
     if stable.is_empty() {
         return survey;
     }
+
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let before_ms = i64::try_from(now.saturating_sub(BlockingTransaction::AFTER).as_millis()).unwrap_or(0);
     let blocked: BTreeSet<TopicPartition> = stable.keys().cloned().collect();
     let open = client.open_transactions(&blocked, before_ms).await;
     survey.unread.extend(open.failures);
     survey.found.extend(open.transactions.into_iter().filter_map(|open| {
-        let (stable, end) = (*stable.get(&open.topic_partition)?, *ends.get(&open.topic_partition)?);
+        let stable = *stable.get(&open.topic_partition)?;
+        let end = *ends.get(&open.topic_partition)?;
         BlockingTransaction::of(open, stable, end - stable)
     }));
     survey

@@ -73,7 +73,8 @@ impl<'a> GroupSurvey<'a> {
 
     /// Judges listed groups. Returns at once unless one is rebalancing, or is more than a commit behind.
     pub async fn summarize(&mut self, names: &[String]) -> Result<Vec<GroupSummary>, Error> {
-        let (mut summaries, mut suspects) = (Vec::new(), Vec::new());
+        let mut summaries = Vec::new();
+        let mut suspects = Vec::new();
         for names in names.chunks(BATCH) {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
             let lookups = lookups_at(seen.iter(), recent_ms);
@@ -86,10 +87,16 @@ impl<'a> GroupSurvey<'a> {
                 self.first_offsets(&latest),
                 read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS })
             );
-            suspects.extend(seen.extract_if(.., |seen| match is_new_backlog(seen) {
-                true => is_suspect(seen, &latest[&(seen.at_ms - JUST_WRITTEN_MS)]),
-                false => is_suspect(seen, &recent[&recent_ms(seen)]),
+
+            suspects.extend(seen.extract_if(.., |seen| {
+                let first_offsets = if is_new_backlog(seen) {
+                    &latest[&(seen.at_ms - JUST_WRITTEN_MS)]
+                } else {
+                    &recent[&recent_ms(seen)]
+                };
+                is_suspect(seen, first_offsets)
             }));
+
             let mut cases: Vec<_> = seen
                 .into_iter()
                 .map(|seen| GroupEvidence {
@@ -100,6 +107,7 @@ impl<'a> GroupSurvey<'a> {
             add_group_facts(self.client, &mut cases).await;
             summaries.extend(cases.iter().map(GroupEvidence::summary));
         }
+
         summaries.extend(self.watch(suspects, INTERVAL).await?.iter().map(GroupEvidence::summary));
         // These were deleted since they were listed.
         self.unread.retain(|(_, error)| error.code() != Some(ErrorCode::GROUP_ID_NOT_FOUND));
@@ -113,7 +121,8 @@ impl<'a> GroupSurvey<'a> {
     ) -> BTreeMap<i64, FirstOffsets> {
         let mut found = BTreeMap::new();
         for (at_ms, partitions) in lookups {
-            let (at, isolation) = (OffsetSpec::Timestamp(*at_ms), IsolationLevel::ReadUncommitted);
+            let at = OffsetSpec::Timestamp(*at_ms);
+            let isolation = IsolationLevel::ReadUncommitted;
             found.insert(*at_ms, offsets(self.client, partitions.iter().collect(), at, isolation).await);
         }
         found
@@ -128,6 +137,7 @@ impl<'a> GroupSurvey<'a> {
             .into_iter()
             .map(|seen| (seen.group.id.clone(), GroupEvidence::of(seen.clone(), seen)))
             .collect();
+
         let mut done = Vec::new();
         for interval in 0..=INTERVALS_MAX {
             let (open, closed): (Vec<_>, Vec<_>) =
@@ -137,12 +147,14 @@ impl<'a> GroupSurvey<'a> {
             if cases.is_empty() {
                 break;
             }
+
             for case in cases.values_mut() {
-                case.earlier =
-                    Some(std::mem::replace(&mut case.first, case.second.clone())).filter(|_| interval > 0);
+                let previous = std::mem::replace(&mut case.first, case.second.clone());
+                case.earlier = (interval > 0).then_some(previous);
             }
             self.watch_for(between, &mut cases).await?;
         }
+
         let mut newest: Vec<&mut GroupObservation> = done.iter_mut().map(|case| &mut case.second).collect();
         read_next_records(self.client, &mut newest, RECORDS).await;
         add_group_facts(self.client, &mut done).await;
@@ -157,10 +169,12 @@ impl<'a> GroupSurvey<'a> {
         cases: &mut BTreeMap<String, GroupEvidence>,
     ) -> Result<(), Error> {
         self.client.options().deadline.extend(span);
-        let (end, mut is_last) = (Instant::now() + span, false);
+        let end = Instant::now() + span;
+        let mut is_last = false;
         while !is_last {
             sleep(MEMBERS_POLL.min(end - Instant::now())).await;
             is_last = Instant::now() >= end;
+
             let is_polled =
                 |seen: &GroupObservation| is_last || cases.len() <= POLLED_MAX || is_unsettled(seen);
             let names: Vec<String> = cases
