@@ -88,7 +88,8 @@ pub(crate) struct SourceBatch {
 
 /// Returns true if a broker accepts the records of a batch from a log as they are, and keeps their timestamps.
 pub(crate) fn can_be_produced(batch: &Batch<'_>) -> bool {
-    let (header, attributes) = (batch.header, batch.header.attributes);
+    let header = batch.header;
+    let attributes = header.attributes;
     header.count > 0
         && header.count - 1 == header.last_offset_delta
         && attributes.timestamp_type() == TimestampType::CreateTime

@@ -85,6 +85,7 @@ impl Converter {
                 packer.push_batch(&whole, runs);
                 continue;
             }
+
             if packer.announce(&batch.stored) {
                 // The producer shares this thread.
                 tokio::task::yield_now().await;
@@ -93,7 +94,9 @@ impl Converter {
             if let Some(schemas) = &mut self.schemas {
                 schemas.find_numbers(partition, &open).await?;
             }
-            let (mut kept, mut is_changed) = (Vec::new(), false);
+
+            let mut kept = Vec::new();
+            let mut is_changed = false;
             for record in batch.records(&open) {
                 let record = record?;
                 let is_listed = self.only.get(partition).is_none_or(|only| only.contains(&record.offset.0));
@@ -101,6 +104,7 @@ impl Converter {
                     is_changed = true;
                     continue;
                 }
+
                 let ids = match &mut self.schemas {
                     Some(schemas) => schemas.new_ids(&record, !is_comparing).await?,
                     None => Fields::default(),
@@ -115,9 +119,10 @@ impl Converter {
                     None => packer.push(&record, ids),
                 }
             }
-            match unchanged.filter(|_| !is_changed) {
-                Some((whole, runs)) => packer.push_batch(&whole, runs),
-                None => kept.iter().for_each(|(record, ids)| packer.push(record, *ids)),
+
+            match unchanged {
+                Some((whole, runs)) if !is_changed => packer.push_batch(&whole, runs),
+                _ => kept.iter().for_each(|(record, ids)| packer.push(record, *ids)),
             }
         }
 

@@ -126,6 +126,7 @@ impl<'a> Reader<'a> {
                 return Ok(());
             }
         };
+
         match event {
             ReadEvent::Records(chunk) => {
                 let batches =
@@ -158,17 +159,20 @@ impl<'a> Reader<'a> {
             return;
         };
         let next = next.min(range.end);
-        match next == range.end {
-            true => self.ranges.remove(&partition),
-            false => self.ranges.insert(partition.clone(), next..range.end),
-        };
+        if next == range.end {
+            self.ranges.remove(&partition);
+        } else {
+            self.ranges.insert(partition.clone(), next..range.end);
+        }
+
         // The limit protects the source, so it also counts the records that are not selected.
         let size = |batch: &SourceBatch| batch.stored.size();
-        let count = usize::try_from(next - range.start).unwrap_or(0);
+        let offsets = usize::try_from(next - range.start).unwrap_or(0);
         let count =
-            batches.iter().map(|batch| batch.stored.count().unwrap_or(count)).sum::<usize>().min(count);
+            batches.iter().map(|batch| batch.stored.count().unwrap_or(offsets)).sum::<usize>().min(offsets);
         let seconds =
             self.limit.as_ref().map(|(rate, _)| rate.seconds(count, batches.iter().map(size).sum()));
+
         let converted =
             self.converter.convert(&partition, &(range.start..next), &batches).await.and_then(|batches| {
                 let piece = Piece { partition: partition.clone(), batches, next };
@@ -194,21 +198,26 @@ fn paced(piece: Piece, seconds: f64) -> Result<Vec<(Piece, f64)>, kr_client::Err
     if seconds <= PAUSE_MAX.as_secs_f64() || total == 0 {
         return Ok(vec![(piece, seconds)]);
     }
+
     let per_record = seconds / total as f64;
     let most = ((PAUSE_MAX.as_secs_f64() / per_record) as usize).max(1);
     let Piece { partition, batches, next } = piece;
     let mut pieces = Vec::new();
     for batch in batches {
-        let parts = match batch.count() > most {
-            true => repack(&partition, [batch], &|index, _| index % most == 0)?,
-            false => vec![batch],
+        let parts = if batch.count() > most {
+            repack(&partition, [batch], &|index, _| index % most == 0)?
+        } else {
+            vec![batch]
         };
         pieces.extend(parts.into_iter().map(|part| {
-            let (next, seconds) = (end_of(&part.runs), part.count() as f64 * per_record);
+            let next = end_of(&part.runs);
+            let seconds = part.count() as f64 * per_record;
             (Piece { partition: partition.clone(), batches: vec![part], next }, seconds)
         }));
     }
-    pieces.last_mut().into_iter().for_each(|(last, _)| last.next = next);
+    if let Some((last, _)) = pieces.last_mut() {
+        last.next = next;
+    }
     Ok(pieces)
 }
 

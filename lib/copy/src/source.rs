@@ -78,7 +78,8 @@ impl Source {
             codec: selection.codec,
             ..Converter::default()
         };
-        let schemas = schemas.filter(|_| selection.has_schemas);
+
+        let schemas = if selection.has_schemas { schemas } else { None };
         Self {
             contents,
             failures: Vec::new(),
@@ -125,6 +126,7 @@ impl Source {
             selection,
             registry.map(SourceSchemas::of_registry),
         );
+
         // Without this check, a topic that cannot be read would still be created in the target.
         let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
         source
@@ -133,11 +135,13 @@ impl Source {
         if topics.is_empty() {
             return Ok(source);
         }
+
         source.read_topics(client, &topics).await?;
         let active = source.read_groups(client).await?;
         source.read_offsets(client, observer).await?;
         source.read_leader_epochs(client).await;
         source.check_groups();
+
         let active = active.iter().filter(|id| source.contents.groups.contains_key(*id));
         let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
         warn_each(observer, active.map(|id| format!("group \"{id}\" {outdated}")));
@@ -182,6 +186,7 @@ impl Source {
             GroupChoice::Named(ids) => ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect(),
             GroupChoice::All => BTreeMap::new(),
         };
+
         let (mut listed, unasked) = client.list_groups().await?;
         if *choice == GroupChoice::All {
             let hint = "name the groups with --group, or leave them out with --no-groups";
@@ -198,6 +203,7 @@ impl Source {
         for group in &listed {
             types.insert(group.id.clone(), group_type_of(group.group_type.as_deref()));
         }
+
         for (id, offsets) in client.offsets_of_groups(&types).await {
             let offsets = match offsets {
                 Ok(offsets) => offsets,
@@ -215,6 +221,7 @@ impl Source {
             let is_share_group = types.get(&id) == Some(&GroupType::Share);
             self.contents.groups.insert(id, SourceGroup { is_share_group, offsets: offsets.collect() });
         }
+
         listed
             .retain(|group| group.state.as_deref().is_some_and(|state| !["Empty", "Dead"].contains(&state)));
         Ok(listed.into_iter().map(|group| group.id).collect())
@@ -292,7 +299,9 @@ impl Source {
     ) -> Result<(), Failure> {
         let offsets = self.contents.topics.get(&*partition.topic).map(|topic| &topic.offsets);
         let end = offsets.and_then(|offsets| offsets.get(&partition.partition.0)).map(|range| range.end);
-        let mut end = end.filter(|_| self.client().is_some() && self.selection.stop.is_none());
+        let is_open_ended = self.client().is_some() && self.selection.stop.is_none();
+        let mut end = if is_open_ended { end } else { None };
+
         if let (Some(client), Some(epoch)) = (self.client(), epoch)
             && self.contents.leader_epoch(partition) > Some(epoch)
         {
@@ -300,7 +309,11 @@ impl Source {
             let history = history.map_err(|error| Failure::of(partition.to_string(), &error))?;
             end = end.into_iter().chain(history.steps.first().map(|step| step.end.0)).min();
         }
-        end.filter(|end| *end < next).map_or(Ok(()), |end| Err(truncated(partition, end)))
+
+        match end {
+            Some(end) if end < next => Err(truncated(partition, end)),
+            _ => Ok(()),
+        }
     }
 
     /// Limits the copy to the newest records of all partitions.

@@ -126,15 +126,23 @@ fn decode_records(mut payload: Bytes) -> Option<Piece> {
     let length = usize::from(payload.try_get_u16().ok()?);
     let topic = String::from_utf8(payload.get(..length)?.to_vec()).ok()?;
     payload.advance(length);
-    let (partition, next) = (partition_of(&topic, payload.try_get_i32().ok()?), payload.try_get_i64().ok()?);
-    let (mut batches, mut end) = (Vec::new(), 0);
+    let partition = partition_of(&topic, payload.try_get_i32().ok()?);
+    let next = payload.try_get_i64().ok()?;
+
+    let mut batches = Vec::new();
+    let mut end = 0;
     while !payload.is_empty() {
         let mut runs = Vec::new();
         for _ in 0..payload.try_get_u32().ok()? {
             let run = Run(payload.try_get_i64().ok()?, payload.try_get_u32().ok()?);
-            runs.push(Some(run).filter(|run| run.0 >= end && run.1 > 0 && run.end() <= next)?);
+            let is_valid = run.0 >= end && run.1 > 0 && run.end() <= next;
+            if !is_valid {
+                return None;
+            }
+            runs.push(run);
             end = end_of(&runs);
         }
+
         let has_runs = |batch: &Batch<'_>| usize::try_from(batch.header.count) == Ok(count_of(&runs));
         let size = Batch::parse(&payload).ok().filter(can_be_produced).filter(has_runs)?.header.size;
         batches.push(CopyBatch { bytes: payload.split_to(size), runs });
@@ -187,12 +195,15 @@ impl<R: BufRead + Seek> FrameReader<R> {
     pub fn skip_damage(&mut self, mut position: u64) -> io::Result<()> {
         position += 1;
         self.seek(position)?;
+
         let mut header = [0; HEADER_BYTES];
         for byte in (&mut self.input).bytes() {
             header.copy_within(1.., 0);
-            (header[HEADER_BYTES - 1], position) = (byte?, position + 1);
-            let (start, (fields, checksum)) =
-                (position.saturating_sub(HEADER_BYTES as u64), header.split_at(HEADER_BYTES - 4));
+            header[HEADER_BYTES - 1] = byte?;
+            position += 1;
+
+            let start = position.saturating_sub(HEADER_BYTES as u64);
+            let (fields, checksum) = header.split_at(HEADER_BYTES - 4);
             if b"CSRE".contains(&fields[0]) && header_checksum(start, fields).to_be_bytes() == checksum {
                 position = start;
                 break;
@@ -216,8 +227,11 @@ impl<R: BufRead + Seek> FrameReader<R> {
             header if header.len() < HEADER_BYTES => return Err(FrameError::Cut),
             header => header,
         };
+
         let mut fields = &header[..];
-        let (kind, length, checksum) = (fields.get_u8(), fields.get_u32() as usize, fields.get_u32());
+        let kind = fields.get_u8();
+        let length = fields.get_u32() as usize;
+        let checksum = fields.get_u32();
         let damaged = |reason: &str| FrameError::Damaged(reason.to_owned());
         if fields.get_u32() != header_checksum(self.position, &header[..HEADER_BYTES - 4]) {
             return Err(damaged("the checksum of a header does not match"));
@@ -225,6 +239,7 @@ impl<R: BufRead + Seek> FrameReader<R> {
         if length > PAYLOAD_MAX_BYTES {
             return Err(damaged("a frame is too large"));
         }
+
         let payload = self.take(length)?;
         if payload.len() < length {
             return Err(FrameError::Cut);
@@ -232,6 +247,7 @@ impl<R: BufRead + Seek> FrameReader<R> {
         if crc32c::crc32c(&payload) != checksum {
             return Err(damaged("the checksum of a frame does not match"));
         }
+
         let invalid = |error: serde_json::Error| FrameError::Damaged(error.to_string());
         let frame = match kind {
             b'C' => Frame::Contents(serde_json::from_slice(&payload).map_err(invalid)?),

@@ -92,20 +92,18 @@ impl Archive {
     }
 
     pub(crate) fn new(file: File, name: &str) -> Self {
-        let (contents, schemas, incomplete, history, holes) = Default::default();
-        let (size, name) = (file.metadata().map_or(0, |metadata| metadata.len()), name.to_owned());
         Self {
-            contents,
-            schemas,
-            incomplete,
+            contents: Contents::default(),
+            schemas: Vec::new(),
+            incomplete: BTreeSet::new(),
             is_salvaged: false,
-            history,
+            history: History::default(),
             length: 0,
-            size,
-            holes,
+            size: file.metadata().map_or(0, |metadata| metadata.len()),
+            holes: BTreeMap::new(),
             renamings: Vec::new(),
             file,
-            name,
+            name: name.to_owned(),
         }
     }
 
@@ -121,6 +119,7 @@ impl Archive {
                 Ok(None) | Err(FrameError::Cut) => break,
                 Err(error) => Err(error),
             };
+
             match added {
                 Ok(()) => {}
                 Err(FrameError::Damaged(_)) if frames.has_only_zeros_from(start) => break,
@@ -134,10 +133,16 @@ impl Archive {
                 Err(error) => return Err(unreadable(&self.name, start, error)),
             }
             self.length = frames.position;
-            let (label, done, total) = ("checking the archive", frames.position, self.size);
-            observer.notify(Event::Progress(StepProgress { label, done, total, state: String::new() }));
+
+            observer.notify(Event::Progress(StepProgress {
+                label: "checking the archive",
+                done: frames.position,
+                total: self.size,
+                state: String::new(),
+            }));
             tokio::task::yield_now().await;
         }
+
         observer.notify(Event::ProgressEnded);
         let mut ranges = self.contents.ranges();
         ranges.retain(|partition, range| {
@@ -194,7 +199,9 @@ impl Archive {
 
     /// Returns the offset of the first record with at least this timestamp, for each partition that has one.
     async fn offsets_at(&self, time: Option<i64>) -> Result<BTreeMap<TopicPartition, i64>, OpsError> {
-        let (mut found, Some(time)) = (BTreeMap::new(), time) else { return Ok(BTreeMap::new()) };
+        let Some(time) = time else { return Ok(BTreeMap::new()) };
+
+        let mut found = BTreeMap::new();
         let mut frames = self.records()?;
         while let Some(Piece { partition, batches, .. }) = frames.next().await? {
             for batch in batches {
@@ -203,6 +210,7 @@ impl Archive {
                 if is_older || found.contains_key(&partition) {
                     continue;
                 }
+
                 let batch = batch.readable(&partition);
                 let open = batch.stored.open()?;
                 let first = batch.records(&open).flatten().find(|record| record.timestamp_ms >= Some(time));

@@ -176,11 +176,16 @@ impl Archive {
 
     /// Takes versions out of their subjects if the last run has not found them there. Older records still need them.
     fn retire_deleted_schemas(&mut self) {
+        if !self.holes.is_empty() {
+            return;
+        }
+
         let History { subjects, schemas: written, .. } = &self.history;
         let found: BTreeSet<_> = written.iter().map(|index| self.schemas[*index].subject.clone()).collect();
         let references = self.schemas.iter().flat_map(|stored| &stored.schema.references);
         let referenced: BTreeSet<_> = references.map(|reference| reference.subject.clone()).collect();
-        for (index, stored) in self.schemas.iter_mut().enumerate().filter(|_| self.holes.is_empty()) {
+
+        for (index, stored) in self.schemas.iter_mut().enumerate() {
             let subject = &stored.subject;
             if subjects.contains(subject)
                 && found.contains(subject)
@@ -200,8 +205,11 @@ impl Archive {
             cluster_id, selection, topics, groups, has_all_groups, started_ms, deleted_topics, ..
         }: Contents,
     ) {
-        (self.contents.has_all_groups, self.contents.started_ms) = (has_all_groups, started_ms);
-        (self.contents.cluster_id, self.contents.selection) = (cluster_id, selection);
+        self.contents.has_all_groups = has_all_groups;
+        self.contents.started_ms = started_ms;
+        self.contents.cluster_id = cluster_id;
+        self.contents.selection = selection;
+
         for group in self.contents.groups.values_mut() {
             let is_renewed = |name: &String, index: &i32| {
                 topics.get(name).is_some_and(|topic| topic.offsets.contains_key(index))
@@ -213,6 +221,7 @@ impl Archive {
             known.is_share_group = group.is_share_group;
             known.offsets.extend(group.offsets);
         }
+
         for (name, mut topic) in topics {
             topic.offsets.values_mut().for_each(|range| range.end = range.start);
             if let Some(earlier) = self.contents.topics.remove(&name) {
@@ -231,6 +240,7 @@ impl Archive {
             }
             self.contents.topics.insert(name, topic);
         }
+
         for name in deleted_topics {
             if let Some(topic) = self.contents.topics.get_mut(&name) {
                 topic.state = TopicState::Deleted;
@@ -250,20 +260,25 @@ impl Archive {
     /// Describes the runs and the schemas in one line.
     pub(crate) fn summary(&self) -> String {
         let last = self.contents.started_ms.map(|ms| format!("; the last run started at {}", show_time(ms)));
-        let (runs, schemas) = (counted(self.history.runs, "run"), counted(self.schemas.len(), "schema"));
+        let runs = counted(self.history.runs, "run");
+        let schemas = counted(self.schemas.len(), "schema");
         format!("{} has {runs} and {schemas}{}", self.name, last.unwrap_or_default())
     }
 
     /// Describes the parts of the file that are damaged or have no end.
     pub(crate) fn damage(&self) -> Vec<Failure> {
-        let (name, complete) = (&self.name, self.history.complete_length);
+        let name = &self.name;
+        let complete = self.history.complete_length;
         let failure = |message: String| Failure::new("ARCHIVE_INCOMPLETE", name, message);
         let hole = |(start, end): (&u64, &u64)| {
             failure(format!("{name} is damaged from byte {start} to {end}, so any topic may lack records"))
         };
-        let cut = (complete < self.size).then(|| match self.is_salvaged {
-            true => failure(format!("{name} is incomplete: its last run has no end")),
-            false => failure(format!("{name} is incomplete: its last run has no end, so only the earlier runs in its first {complete} bytes are used")).hint(SALVAGE_HINT),
+        let cut = (complete < self.size).then(|| {
+        if self.is_salvaged {
+        return failure(format!("{name} is incomplete: its last run has no end"));
+        }
+        let message = format!("{name} is incomplete: its last run has no end, so only the earlier runs in its first {complete} bytes are used");
+        failure(message).hint(SALVAGE_HINT)
         });
         self.holes.iter().map(hole).chain(cut).collect()
     }

@@ -130,6 +130,7 @@ impl ArchiveCopy {
         frames.write(&Frame::Contents(self.source.contents.clone()))?;
         let Contents { cluster_id, selection, .. } = self.source.contents.clone();
         let origin = Contents { cluster_id, selection, ..Contents::default() };
+
         self.tally.begin_copy();
         self.tally.begin_progress("copying", &self.ranges);
         let mut reader = self.source.read(self.ranges.clone(), Purpose::Store).map_err(io::Error::other)?;
@@ -142,20 +143,21 @@ impl ArchiveCopy {
                 written_schemas += 1;
             }
             let Some(step) = step else { break };
+
             // The gap precedes the records after it, so that a killed run cannot hide it.
             if let ReadStep::Gap(partition, offsets) = &step {
                 let gaps = vec![(partition.topic.to_string(), partition.partition.0, offsets.clone())];
                 frames.write(&Frame::Contents(Contents { gaps, ..origin.clone() }))?;
             }
             if let Some(piece) = self.tally.note(step, observer) {
-                piece
-                    .batches
-                    .iter()
-                    .for_each(|batch| self.tally.count(&piece.partition, (batch.count(), batch.bytes.len())));
+                for batch in &piece.batches {
+                    self.tally.count(&piece.partition, (batch.count(), batch.bytes.len()));
+                }
                 frames.write(&Frame::Records(piece))?;
                 frames.output.flush()?;
             }
         }
+
         observer.notify(Event::ProgressEnded);
         warn_each(observer, reader.converter.schemas.iter().flat_map(SchemaCopy::warnings));
         if !self.tally.verifies {

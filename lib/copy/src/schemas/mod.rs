@@ -100,6 +100,7 @@ impl SchemaCopy {
                 Some(seen) => &mut seen[field],
                 None => &mut self.topics.entry(Arc::clone(record.topic)).or_default()[field],
             };
+
             let is_short = may_be_number(record, field);
             let is_own =
                 |seen: &FieldIds| matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(_, None)));
@@ -110,17 +111,18 @@ impl SchemaCopy {
             {
                 continue;
             }
+
             seen.resolve(&mut self.source, (record.topic, field), frame.id).await?;
             let Some(target) = &mut self.target else {
-                seen.unchanged += u64::from(
-                    registers && !matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(..))),
-                );
+                let is_known = matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(..)));
+                seen.unchanged += u64::from(registers && !is_known);
                 continue;
             };
             let Some(index) = seen.index_of(&frame, &mut self.decoded) else {
                 seen.unchanged += u64::from(registers);
                 continue;
             };
+
             if self.source.stored[index].is_deleted() {
                 Box::pin(target.look_up_deleted(&self.source, index, &field.subject(record.topic))).await?;
             }
@@ -158,8 +160,9 @@ impl SchemaCopy {
     /// Compares the registries, after the records have been read. `appends` allows the target to have more.
     pub async fn differences(&mut self, appends: bool) -> Result<Vec<Difference>, OpsError> {
         let Some(target) = &mut self.target else { return Ok(Vec::new()) };
-        let (mut found, registry) =
-            (target.differences(&self.source, appends).await?, target.registry.clone());
+        let mut found = target.differences(&self.source, appends).await?;
+        let registry = target.registry.clone();
+
         for (topic, field, seen) in self.fields().filter(|(.., seen)| !seen.has_numbers) {
             for (id, _) in seen.meanings.iter().filter(|(_, meaning)| matches!(meaning, IdMeaning::Unknown)) {
                 if registry.source(*id).await.is_ok() {

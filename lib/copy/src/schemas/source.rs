@@ -134,9 +134,11 @@ impl SourceSchemas {
 
     /// Returns the index of the schema with an id, and loads its subject if needed.
     pub async fn find(&mut self, id: SchemaId) -> Result<Option<usize>, OpsError> {
-        let (None, Some(registry)) = (self.index_of_id(id), self.registry.clone()) else {
-            return Ok(self.index_of_id(id));
-        };
+        if let Some(index) = self.index_of_id(id) {
+            return Ok(Some(index));
+        }
+        let Some(registry) = self.registry.clone() else { return Ok(None) };
+
         let schema = match registry.source(id).await {
             Err(error) if error.is_not_found() => return Ok(None),
             schema => schema?,
@@ -145,6 +147,7 @@ impl SourceSchemas {
             SchemaId::Number(number) => (Some(number), None),
             SchemaId::Guid(guid) => (None, Some(guid.to_string())),
         };
+
         if let Some(number) = number
             && let Some(name) = registry.versions_of_id(number).await?.first()
         {

@@ -60,7 +60,8 @@ impl TargetSchemas {
         source: &SourceSchemas,
         is_wanted: &dyn Fn(&String) -> bool,
     ) -> Result<BTreeSet<usize>, OpsError> {
-        let (mut needed, mut subjects) = (BTreeSet::new(), BTreeSet::new());
+        let mut needed = BTreeSet::new();
+        let mut subjects = BTreeSet::new();
         for (index, stored) in source.stored.iter().enumerate().rev() {
             if is_wanted(&stored.subject) || needed.contains(&index) || subjects.contains(&stored.subject) {
                 needed.insert(index);
@@ -89,7 +90,9 @@ impl TargetSchemas {
     }
 
     async fn look_up(&mut self, source: &SourceSchemas, index: usize) -> Result<bool, OpsError> {
-        if let Some(schema) = self.translated(source, index).filter(|_| !self.versions.contains_key(&index)) {
+        if !self.versions.contains_key(&index)
+            && let Some(schema) = self.translated(source, index)
+        {
             let found = self.registry.lookup(self.subject(source, index), &schema, false).await?;
             self.versions.extend(found.map(|found| (index, found)));
         }
@@ -139,11 +142,14 @@ impl TargetSchemas {
         let mut ids = Vec::new();
         for index in Self::needed(source, &|own| own == subject)? {
             let stored = &source.stored[index];
-            let is_kept = match self.look_up(source, index).await? {
-                true => Some(self.versions[&index].id) == stored.id,
-                false => usable_id(&self.registry, stored.id, &stored.schema).await?.is_some(),
+            let is_kept = if self.look_up(source, index).await? {
+                Some(self.versions[&index].id) == stored.id
+            } else {
+                usable_id(&self.registry, stored.id, &stored.schema).await?.is_some()
             };
-            ids.extend(stored.id.filter(|_| !is_kept && stored.subject == subject).map(SchemaId::Number));
+            if !is_kept && stored.subject == subject {
+                ids.extend(stored.id.map(SchemaId::Number));
+            }
         }
         Ok(ids)
     }
@@ -160,7 +166,7 @@ impl TargetSchemas {
         source: &SourceSchemas,
         topics: Vec<String>,
     ) -> BTreeMap<String, OpsError> {
-        let (mut ordered, mut failed) = (BTreeSet::new(), BTreeMap::new());
+        let mut ordered = BTreeSet::new();
         for (topic, field) in topics.iter().flat_map(|topic| RecordField::BOTH.map(|field| (topic, field))) {
             let subject = field.subject(topic);
             let changes = self.changing_ids(source, &subject).await.is_ok_and(|ids| !ids.is_empty());
@@ -169,8 +175,12 @@ impl TargetSchemas {
                 source.stored.iter().find(|stored| stored.subject == subject).map(|stored| stored.id);
             ordered.extend(first_id.map(|id| (changes, id, subject, topic)));
         }
+
+        let mut failed = BTreeMap::new();
         for (_, _, subject, topic) in ordered {
-            failed.extend(self.register(source, &subject).await.err().map(|error| (topic.clone(), error)));
+            if let Err(error) = self.register(source, &subject).await {
+                failed.insert(topic.clone(), error);
+            }
         }
         failed
     }
@@ -184,6 +194,7 @@ impl TargetSchemas {
             if self.look_up(source, index).await? {
                 continue;
             }
+
             let lost =
                 || OpsError::failed(format!("the registry of the target does not list \"{subject}\" yet"));
             if let Some(level) = self.levels.remove(&subject) {
@@ -203,10 +214,12 @@ impl TargetSchemas {
                 original: &source.stored[index],
             };
             version.register(latest.is_none_or(is_earlier)).await?;
+
             self.look_up(source, index).await?;
             let SubjectVersion { version, id, .. } = *self.versions.get(&index).ok_or_else(lost)?;
             self.registered.push(format!("{subject}@{version} with id {id}"));
         }
+
         for subject in subjects {
             end_import(&self.registry, &subject).await?;
         }
@@ -249,9 +262,13 @@ impl TargetSchemas {
                 Box::pin(self.look_up(source, index)).await?;
             }
         }
+
         let Some(SubjectVersion { id, guid, .. }) = self.versions.get(&index) else { return Ok(old) };
-        let guid =
-            guid.as_ref().filter(|_| matches!(old, SchemaId::Guid(_))).and_then(|guid| guid.parse().ok());
+        let guid = if matches!(old, SchemaId::Guid(_)) {
+            guid.as_ref().and_then(|guid| guid.parse().ok())
+        } else {
+            None
+        };
         Ok(guid.map_or(SchemaId::Number(*id), SchemaId::Guid))
     }
 
@@ -262,26 +279,27 @@ impl TargetSchemas {
         source: &SourceSchemas,
         appends: bool,
     ) -> Result<Vec<Difference>, OpsError> {
-        let (mut found, mut indexes) =
-            (Vec::new(), Self::needed(source, &|subject| self.subjects.contains_key(subject))?);
+        let mut indexes = Self::needed(source, &|subject| self.subjects.contains_key(subject))?;
         indexes.extend(&self.used);
+
+        let mut found = Vec::new();
         for index in indexes {
-            let (stored, subject) = (&source.stored[index], self.subject(source, index).to_owned());
+            let stored = &source.stored[index];
+            let subject = self.subject(source, index).to_owned();
             let differs = |text: String| difference(&subject, format!("subject \"{subject}\" {text}"));
             if !self.look_up(source, index).await? {
-                found.push(Difference::Loss(differs(format!(
-                    "lacks version {} of the source",
-                    stored.version
-                ))));
+                let text = format!("lacks version {} of the source", stored.version);
+                found.push(Difference::Loss(differs(text)));
                 continue;
             }
+
             let has_later = source.stored[index + 1..].iter().any(|later| later.subject == stored.subject);
             if appends || has_later || !self.subjects.contains_key(&stored.subject) {
                 continue;
             }
-            if self.registry.versions(&subject, Deleted::Hidden).await?.pop()
-                != Some(self.versions[&index].version)
-            {
+
+            let latest = self.registry.versions(&subject, Deleted::Hidden).await?.pop();
+            if latest != Some(self.versions[&index].version) {
                 let hint = format!("`kr schema show {}` prints it", operand(&subject));
                 let text = "has another latest version than in the source".to_owned();
                 found.push(Difference::Harmless(differs(text).hint(hint)));

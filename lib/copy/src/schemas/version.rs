@@ -96,6 +96,7 @@ impl NewVersion<'_> {
             subject: (*subject).to_owned(),
             version: original.version.max(last.saturating_add(1)),
         };
+
         if mode.as_ref().is_some_and(|mode| mode.starts_with("READONLY")) {
             return Ok(false);
         }
@@ -104,6 +105,7 @@ impl NewVersion<'_> {
         {
             return Ok(true);
         }
+
         for _ in 0..IMPORT_ATTEMPTS {
             if if_allowed(registry.set_mode(subject, Some(IMPORT_MODE)).await)?.is_none() {
                 break;

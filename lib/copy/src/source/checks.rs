@@ -53,16 +53,15 @@ impl Source {
         tally: &mut Tally,
         observer: &mut dyn Observer,
     ) -> Result<DigestLists, OpsError> {
-        if let Some(client) = self.client().filter(|_| self.selection.stop.is_none()) {
+        if self.selection.stop.is_none()
+            && let Some(client) = self.client()
+        {
             let latest: Vec<_> =
                 ranges.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
             let mut newer = 0;
             for (partition, found) in client.offsets(&latest, IsolationLevel::ReadCommitted).await {
-                let Some((range, end)) =
-                    ranges.get_mut(&partition).zip(found.ok().and_then(|found| found.offset))
-                else {
-                    continue;
-                };
+                let Some(range) = ranges.get_mut(&partition) else { continue };
+                let Some(end) = found.ok().and_then(|found| found.offset) else { continue };
                 newer += length(&(range.end..end.0));
                 if self.rules(&partition).is_source_compacted {
                     range.end = range.end.max(end.0);
@@ -72,6 +71,7 @@ impl Source {
                 observer.warn(format!("the source has got up to {} since the start of this run; before a cut-over, stop its producers and copy again", counted(newer, "record")));
             }
         }
+
         read_source(self.read(ranges, Purpose::Compare)?, &DigestLists::new(), store, tally, observer).await
     }
 
@@ -87,6 +87,7 @@ impl Source {
         if topics.is_empty() || self.contents.topics.contains_key(SCHEMAS_TOPIC) {
             return;
         }
+
         let (has_source_registry, cause, remedy) = match self.client() {
             _ if is_for_target => (
                 true,
@@ -107,20 +108,19 @@ impl Source {
                 "give the target's registry the same ids, and use --no-schemas",
             ),
         };
+
         let message = |topic: &str| {
             format!(
                 "the records of {topic} are copied without their schemas: they start like a schema id, but {cause}"
             )
         };
-        match has_source_registry || has_target_registry {
-            true => tally.differ(
-                topics
-                    .iter()
-                    .map(|topic| Failure::new("SCHEMAS_NOT_COPIED", &**topic, message(topic)).hint(remedy))
-                    .map(Difference::Loss),
-                observer,
-            ),
-            false => warn_each(observer, topics.iter().map(|topic| format!("{}; {remedy}", message(topic)))),
+        if has_source_registry || has_target_registry {
+            let failures = topics
+                .iter()
+                .map(|topic| Failure::new("SCHEMAS_NOT_COPIED", &**topic, message(topic)).hint(remedy));
+            tally.differ(failures.map(Difference::Loss), observer);
+        } else {
+            warn_each(observer, topics.iter().map(|topic| format!("{}; {remedy}", message(topic))));
         }
     }
 

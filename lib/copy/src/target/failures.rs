@@ -86,6 +86,7 @@ pub(super) fn not_created(topic: &NewTopic, error: &Error) -> Failure {
 pub(super) fn not_written(target: &TopicPartition, offset: i64, error: &Error) -> Failure {
     let mut failure = Failure::of(target.to_string(), error);
     failure.message = format!("stopped at offset {offset} of the source: {}", failure.message);
+
     let topic = operand(&target.topic);
     let set = |cause: &str, configs: &str| {
         format!("{cause}: run `kr topic config set {topic} {configs}`, then copy again")

@@ -96,20 +96,21 @@ impl ClusterCopy {
         let Some((known, log)) = self.progress(&partition).zip(self.logs.get(&partition)) else {
             return (new, None);
         };
-        let (target, position) = (self.target_of(&partition), current.unwrap_or(0).max(log.start));
+        let target = self.target_of(&partition);
+        let position = current.unwrap_or(0).max(log.start);
         if position >= known.target_start {
             return (new, None);
         }
+
         if source.offset < known.first {
             let reason =
                 format!("its offset {} in the source is before the records of this copy", source.offset);
-            return (
-                position,
-                Some(format!(
-                    "group \"{group}\" continues at offset {position} of {target}, and may read records again: {reason}"
-                )),
+            let warning = format!(
+                "group \"{group}\" continues at offset {position} of {target}, and may read records again: {reason}"
             );
+            return (position, Some(warning));
         }
+
         let passes_others = current.is_some() && self.topics[&source.topic].has_other_records;
         let warning = format!(
             "group \"{group}\" moves from offset {position} to {new} of {target}, past records that this copy has not written"
@@ -143,12 +144,16 @@ impl ClusterCopy {
     pub(super) async fn commit_offsets(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         let translated = self.translate()?;
         let ids: Vec<String> = self.groups.keys().cloned().collect();
-        let (mut changes, mut warnings) = (Vec::new(), Vec::new());
+
+        let mut changes = Vec::new();
+        let mut warnings = Vec::new();
         for (id, (standing, current)) in self.changeable_groups(&ids, observer).await {
             let group = self.source.contents.groups[&id].clone();
             let is_new_share_group = standing.state.is_none() && group.is_share_group;
             let group_type = if is_new_share_group { GroupType::Share } else { standing.group_type };
-            let (mut rows, mut copied) = (Vec::new(), BTreeMap::new());
+
+            let mut rows = Vec::new();
+            let mut copied = BTreeMap::new();
             for source in &group.offsets {
                 let Some((new, (partition, other))) =
                     translated.of(source, source.offset).zip(self.other_offset(&id, source, &current))
@@ -167,6 +172,7 @@ impl ClusterCopy {
                     }
                     continue;
                 }
+
                 let entry = Entry::Commit { group: id.clone(), partition: source.partition, target: new };
                 if let Some(topic) = self.topics.get_mut(&source.topic) {
                     topic.progress.record(entry);
@@ -189,6 +195,7 @@ impl ClusterCopy {
                 copied,
             });
         }
+
         warn_each(observer, warnings);
         changes.retain(|change| !change.rows.is_empty());
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;

@@ -168,7 +168,8 @@ impl TopicProgress {
                 return Err(invalid("it needs a newer release of kr"));
             }
             Entry::Copy { format, target_topic_id, .. } => {
-                (self.is_format_1, self.target_topic_id) = (format == FORMAT_1, target_topic_id)
+                self.is_format_1 = format == FORMAT_1;
+                self.target_topic_id = target_topic_id;
             }
             Entry::At { partition, source, target } => {
                 let new = || PartitionProgress {
@@ -207,15 +208,19 @@ impl TopicProgress {
                 self.apply(Entry::Written { partition, runs, target }, on_copied)?;
             }
             Entry::Written { partition, runs, target } => {
-                let progress =
-                    self.partitions.get_mut(&partition).filter(|_| !runs.is_empty()).ok_or_else(unknown)?;
+                if runs.is_empty() {
+                    return Err(unknown());
+                }
+                let progress = self.partitions.get_mut(&partition).ok_or_else(unknown)?;
                 progress.has_lost_records |= target < progress.target_end;
                 progress.sequence = progress.sequence.map(|sequence| sequence.after(count_of(&runs)));
                 progress.advance(end_of(&runs), target + count_of(&runs) as i64);
-                runs.into_iter().fold(target, |target, run| {
-                    on_copied(partition, run, target);
-                    target + i64::from(run.1)
-                });
+
+                let mut run_target = target;
+                for run in runs {
+                    on_copied(partition, run, run_target);
+                    run_target += i64::from(run.1);
+                }
             }
             Entry::Commit { group, partition, target } => {
                 self.commits.insert((group, partition, target));
@@ -287,7 +292,10 @@ impl ProgressFile {
             None => Box::new(io::empty()),
         };
         let mut lines = BufReader::new(stored.chain(&self.unwritten[..]));
-        let (mut state, mut length, mut line) = (TopicProgress::default(), 0, Vec::new());
+
+        let mut state = TopicProgress::default();
+        let mut length = 0;
+        let mut line = Vec::new();
         while lines.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
             state.apply(serde_json::from_slice(&line)?, on_copied)?;
             length += line.len() as u64;

@@ -63,13 +63,19 @@ impl ClusterCopy {
 
     /// Handles a target that lacks the first selected records, whose copies started at an offset. Returns a warning.
     fn check_start(&mut self, partition: &TopicPartition, first_copy: i64) -> Option<String> {
-        let log = self.logs.get(partition).filter(|_| !self.tally.failed.contains(partition))?.clone();
-        let (known, wanted, target) =
-            (self.progress(partition)?, self.selected(partition), self.target_of(partition));
+        if self.tally.failed.contains(partition) {
+            return None;
+        }
+        let log = self.logs.get(partition)?.clone();
+        let known = self.progress(partition)?;
+        let wanted = self.selected(partition);
+        let target = self.target_of(partition);
+
         let is_older = wanted.start < known.first.min(wanted.end) && self.source.selection.tail.is_none();
         if !is_older && first_copy >= log.start.min(known.target_end) {
             return None;
         }
+
         if log.is_empty() && self.source.archive().is_some() {
             let index = partition.partition.0;
             self.record(partition, Entry::Reset { partition: index });
@@ -103,11 +109,13 @@ impl ClusterCopy {
     ) -> Ranges {
         let specs =
             |spec| partitions.iter().map(|partition| (self.target_of(partition), spec)).collect::<Vec<_>>();
-        let (earliest, latest, mut logs) =
-            (specs(OffsetSpec::Earliest), specs(OffsetSpec::Latest), Ranges::new());
+        let earliest = specs(OffsetSpec::Earliest);
+        let latest = specs(OffsetSpec::Latest);
+        let mut logs = Ranges::new();
         if partitions.is_empty() {
             return logs;
         }
+
         let (starts, ends) =
             tokio::join!(self.client.offsets(&earliest, isolation), self.client.offsets(&latest, isolation));
         let mut found = [starts, ends];
@@ -153,6 +161,7 @@ impl ClusterCopy {
         if !unknown.is_empty() {
             self.compare_unknown(unknown, observer).await?;
         }
+
         // A run that only compares reports such records as differences.
         let refuses = !self.options.appends && !self.options.only_compares;
         let mut refused = Vec::new();
@@ -189,19 +198,19 @@ impl ClusterCopy {
     /// Continues after records that may not be read, or were deleted since. Their number has to decide. If they are not
     /// those in doubt, the broker rejects the next sequence number.
     fn resume_unread(&mut self, partition: &TopicPartition) {
-        let (index, log) = (partition.partition.0, self.logs[partition].clone());
+        let index = partition.partition.0;
+        let log = self.logs[partition].clone();
         let PartitionProgress { mut in_doubt, target_end, next, .. } =
             self.progress(partition).cloned().unwrap_or_default();
         let count = length(&(target_end..log.end)) as usize;
         let runs = take_first(&mut in_doubt, count);
+
         if count_of(&runs) == count {
             self.record(partition, Entry::Written { partition: index, runs, target: target_end });
         } else if log.is_empty() {
             self.continue_after_all(partition, next);
-            self.record(
-                partition,
-                Entry::producer(index, self.topics[&*partition.topic].progress.mark.sequence_at(log.end)),
-            );
+            let sequence = self.topics[&*partition.topic].progress.mark.sequence_at(log.end);
+            self.record(partition, Entry::producer(index, sequence));
         } else {
             self.skip_other_records(partition);
         }
@@ -229,9 +238,12 @@ impl ClusterCopy {
             observer,
         )
         .await?;
-        let (mut targets, mut ranges) = (DigestLists::new(), Ranges::new());
+
+        let mut targets = DigestLists::new();
+        let mut ranges = Ranges::new();
         for (target, list) in read {
-            let (partition, wanted) = (&sources[&target], self.selected(&sources[&target]));
+            let partition = &sources[&target];
+            let wanted = self.selected(partition);
             match list {
                 Err(error) if error.class() == ErrorClass::Denied => self.resume_unread(partition),
                 Err(error) => self.tally.fail(partition.clone(), Failure::of(target.to_string(), &error)),
@@ -249,6 +261,7 @@ impl ClusterCopy {
                 }
             }
         }
+
         let only = std::mem::take(&mut self.source.converter.only);
         let sources = read_source(
             self.source.read(ranges, Purpose::Compare)?,
@@ -259,13 +272,26 @@ impl ClusterCopy {
         )
         .await?;
         self.source.converter.only = only;
+
+        self.adopt_copies(&sources, &targets, &store, observer)
+    }
+
+    /// Continues each partition after the copies that the target already has, and reports possible gaps.
+    fn adopt_copies(
+        &mut self,
+        sources: &DigestLists,
+        targets: &DigestLists,
+        store: &DigestStore,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
         let mut gaps = Vec::new();
-        for (partition, source) in &sources {
+        for (partition, source) in sources {
             let (source_origin, target_origin) =
                 self.progress(partition).map_or((0, 0), |known| (known.next, known.target_end));
             let rules = Rules { source_origin, target_origin, ..self.rules(partition) };
-            let digests = PartitionDigests { store: &store, source, target: &targets[partition] };
+            let digests = PartitionDigests { store, source, target: &targets[partition] };
             let comparison = Comparison::of(digests, &rules)?;
+
             match self.continues(partition, digests, &comparison) {
                 Ok(true) => self.adopt(partition, digests, &comparison),
                 Ok(false) => {
@@ -277,6 +303,7 @@ impl ClusterCopy {
                     continue;
                 }
             }
+
             // Without a common record, only the numbers can show that the target has all that the source has deleted.
             let has_deleted_more = source.start - source_origin > self.logs[partition].end - target_origin;
             if comparison.pairing.equal == 0 && has_deleted_more && !is_purged(partition) {
@@ -327,6 +354,7 @@ impl ClusterCopy {
                 !comparison.has_missing() || (lacking.between.count == 0 && self.logs[partition].start > 0);
             return Ok(*equal > 0 && is_complete && !comparison.has_extra());
         }
+
         let is_sparse = rules.is_compacted() || rules.is_filtered;
         if lacking.between.count > 0 && !is_sparse && !self.options.only_compares {
             return Err(Box::new(lost_records(&self.target_of(partition))));
@@ -334,6 +362,7 @@ impl ClusterCopy {
         if own.after.count == 0 || lacking.after.count == 0 {
             return Ok(true);
         }
+
         let is_past = self.source.archive().is_some() || rules.has_stop;
         if is_past && !target.has_append_time && source.newest_own < target.newest_own {
             return Err(Box::new(older_records(&self.target_of(partition))));
@@ -358,23 +387,29 @@ impl ClusterCopy {
         let pairing = &comparison.pairing;
         let mapping = &pairing.mapping;
         let has_expired = source.start > self.progress(partition).map_or(0, |known| known.next);
+
         if self.progress(partition).is_none() {
-            let (first, target) =
+            let (first_source, first_target) =
                 mapping.start().unwrap_or((source.start, if has_expired { log.end } else { log.start }));
-            let source = if pairing.source.before.count > 0 && comparison.has_missing() {
-                first
-            } else {
-                source.start
-            };
-            let target = if has_expired || pairing.foreign.before.count > 0 { target } else { log.start };
-            self.record(partition, Entry::At { partition: index, source, target });
-            if let Some((_, target)) = mapping.end().filter(|_| pairing.has_unmarked_copies) {
+            let lacks_first_records = pairing.source.before.count > 0 && comparison.has_missing();
+            let source_start = if lacks_first_records { first_source } else { source.start };
+            let target_start =
+                if has_expired || pairing.foreign.before.count > 0 { first_target } else { log.start };
+            self.record(
+                partition,
+                Entry::At { partition: index, source: source_start, target: target_start },
+            );
+            if pairing.has_unmarked_copies
+                && let Some((_, target)) = mapping.end()
+            {
                 self.record(partition, Entry::Adopted { partition: index, target });
             }
         }
+
         for (run, target) in &mapping.0 {
             self.record(partition, Entry::Written { partition: index, runs: vec![*run], target: *target });
         }
+
         let next = mapping.end().map_or(source.start, |end| end.0);
         if pairing.source.after.count > 0 || (pairing.equal == 0 && has_expired) {
             self.topic_mut(partition).has_other_records |= pairing.foreign.after.count > 0;
@@ -389,12 +424,11 @@ impl ClusterCopy {
         } else {
             self.continue_after_all(partition, next);
         }
+
         let last = target.own_end.filter(|(_, end)| *end == log.end || self.options.appends);
         let mark = self.topics[&*partition.topic].progress.mark;
-        self.record(
-            partition,
-            Entry::producer(index, last.map_or(mark.sequence_at(log.end), |(sequence, _)| sequence)),
-        );
+        let sequence = last.map_or(mark.sequence_at(log.end), |(sequence, _)| sequence);
+        self.record(partition, Entry::producer(index, sequence));
         self.record_leader_epoch(partition);
         self.topic_mut(partition).is_continued = true;
         self.discovered.insert(partition.clone());

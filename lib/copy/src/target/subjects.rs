@@ -25,20 +25,20 @@ impl ClusterCopy {
         if self.is_same_cluster() {
             self.source.converter.stray_ids = None;
         }
-        let Some(mut schemas) = self.source.schemas.take().filter(|_| !self.topics.is_empty()) else {
-            return Ok(());
-        };
-        if registry.as_ref().map(Registry::urls) == schemas.registry.as_ref().map(Registry::urls)
-            && registry.is_some()
-        {
+        let Some(mut schemas) = self.source.schemas.take() else { return Ok(()) };
+        let is_same_registry = registry.is_some()
+            && registry.as_ref().map(Registry::urls) == schemas.registry.as_ref().map(Registry::urls);
+        if self.topics.is_empty() || is_same_registry {
             return Ok(());
         }
+
         for name in self.topics.keys().cloned().collect::<Vec<_>>() {
             // Without a registry in the target, the schemas are needed only for the warning.
             if let (Err(error), Some(_)) = (schemas.load_topic(&name).await, &registry) {
                 self.drop_topic(&name, Failure::of_command(&error));
             }
         }
+
         let Some(registry) = registry else {
             let subjects: Vec<_> = self
                 .topics
@@ -57,18 +57,23 @@ impl ClusterCopy {
             }
             return Ok(());
         };
+
         let names = self.topics.iter().map(|(name, topic)| (name.as_str(), topic.name.as_str()));
         let mut target = TargetSchemas::new(registry, names);
         target.rewrites_keys = self.options.rewrites_keys;
+
         let mut changing = BTreeMap::new();
-        for name in self.topics.keys().filter(|_| !self.options.rewrites_keys) {
-            changing
-                .insert(name.clone(), target.changing_ids(&schemas, &RecordField::Key.subject(name)).await?);
+        if !self.options.rewrites_keys {
+            for name in self.topics.keys() {
+                let ids = target.changing_ids(&schemas, &RecordField::Key.subject(name)).await?;
+                changing.insert(name.clone(), ids);
+            }
         }
         for (name, id) in self.find_keys(&changing).await? {
             target.leave_out(&name);
             self.drop_topic(&name, Failure::of_command(&changed_keys(&name, id)));
         }
+
         self.schema_changes = target.plan(&schemas).await?;
         self.source.converter.schemas = Some(SchemaCopy::new(schemas, Some(target)));
         Ok(())
@@ -79,9 +84,11 @@ impl ClusterCopy {
         &mut self,
         ids: &BTreeMap<String, Vec<SchemaId>>,
     ) -> Result<BTreeMap<String, SchemaId>, OpsError> {
-        let (mut ranges, mut found) = (self.source.contents.ranges(), BTreeMap::new());
+        let mut ranges = self.source.contents.ranges();
         ranges.retain(|partition, _| ids.get(&*partition.topic).is_some_and(|ids| !ids.is_empty()));
         let mut reader = self.source.read(ranges, Purpose::Compare)?;
+        let mut found = BTreeMap::new();
+
         // The copy itself reports what cannot be read, and checks each key again.
         while let Some(step) = reader.next().await {
             let ReadStep::Records(piece) = step else { continue };

@@ -115,46 +115,13 @@ fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
 impl ClusterCopy {
     /// Finds the existing targets, and lets the cluster validate the others.
     pub(super) async fn plan_topics(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
-        let is_same_cluster = self.is_same_cluster();
-        for (source, described) in &self.source.contents.topics {
-            let name = self.options.name.replace(TOPIC_PLACEHOLDER, source);
-            if is_same_cluster
-                && self.source.client().is_some()
-                && self.source.contents.topics.contains_key(&name)
-            {
-                return Err(OpsError::usage(format!("topic \"{name}\" is both a source and a target"))
-                    .hint("select another cluster with --to, or another name with --as"));
-            }
-            let identity = CopyIdentity {
-                source_cluster: self.source.contents.cluster_id.clone(),
-                source_topic: source.clone(),
-                source_topic_id: described.id.clone(),
-                selection: self.source.contents.selection.clone(),
-                target_cluster: self.options.cluster.clone(),
-                target_topic: name.clone(),
-            };
-            let progress = ProgressFile::open(&self.options.progress_dir, identity)
-                .map_err(|(path, error)| progress_error(&name, &path, error))?;
-            let topic = TargetTopic {
-                name,
-                new: None,
-                partitions: described.partitions,
-                configs: TopicConfigs::new(),
-                config_entries: Vec::new(),
-                following: Following::default(),
-                has_other_replicas: false,
-                has_other_records: false,
-                is_continued: false,
-                progress,
-            };
-            self.topics.insert(source.clone(), topic);
-        }
+        self.add_target_topics()?;
         let sources = self.sources_by_target();
         let names: Vec<&str> = sources.keys().map(String::as_str).collect();
         if names.is_empty() {
             return Ok(());
         }
-        let (mut existing, mut missing) = (Vec::new(), Vec::new());
+
         let targets: Vec<_> = sources.keys().cloned().map(ConfigTarget::Topic).collect();
         // Together, these take one round trip to a distant target.
         let (topics, configs, denied) = tokio::join!(
@@ -162,6 +129,9 @@ impl ClusterCopy {
             self.client.describe_all_configs(&targets, ConfigDetail::default()),
             kr_ops::denied::topics(&self.client, &names, AclOperation::Write, "write to")
         );
+
+        let mut existing = Vec::new();
+        let mut missing = Vec::new();
         for (name, described) in topics? {
             let Some(source) = sources.get(&name) else { continue };
             match described {
@@ -172,6 +142,7 @@ impl ClusterCopy {
                 Err(error) => self.drop_topic(source, Failure::of(&name, &error)),
             }
         }
+
         self.plan_new(&missing, observer).await?;
         if !existing.is_empty() {
             self.plan_existing(&existing, configs?.into_iter().collect(), observer);
@@ -186,6 +157,47 @@ impl ClusterCopy {
         Ok(())
     }
 
+    /// Adds a target topic for each source topic, and opens its progress file.
+    fn add_target_topics(&mut self) -> Result<(), OpsError> {
+        let is_same_cluster = self.is_same_cluster();
+        for (source, described) in &self.source.contents.topics {
+            let name = self.options.name.replace(TOPIC_PLACEHOLDER, source);
+            if is_same_cluster
+                && self.source.client().is_some()
+                && self.source.contents.topics.contains_key(&name)
+            {
+                return Err(OpsError::usage(format!("topic \"{name}\" is both a source and a target"))
+                    .hint("select another cluster with --to, or another name with --as"));
+            }
+
+            let identity = CopyIdentity {
+                source_cluster: self.source.contents.cluster_id.clone(),
+                source_topic: source.clone(),
+                source_topic_id: described.id.clone(),
+                selection: self.source.contents.selection.clone(),
+                target_cluster: self.options.cluster.clone(),
+                target_topic: name.clone(),
+            };
+            let progress = ProgressFile::open(&self.options.progress_dir, identity)
+                .map_err(|(path, error)| progress_error(&name, &path, error))?;
+
+            let topic = TargetTopic {
+                name,
+                new: None,
+                partitions: described.partitions,
+                configs: TopicConfigs::new(),
+                config_entries: Vec::new(),
+                following: Following::default(),
+                has_other_replicas: false,
+                has_other_records: false,
+                is_continued: false,
+                progress,
+            };
+            self.topics.insert(source.clone(), topic);
+        }
+        Ok(())
+    }
+
     /// Returns the names of the sources by those of their targets.
     pub(super) fn sources_by_target(&self) -> BTreeMap<String, String> {
         self.topics.iter().map(|(source, topic)| (topic.name.clone(), source.clone())).collect()
@@ -193,11 +205,9 @@ impl ClusterCopy {
 
     async fn plan_new(&mut self, sources: &[String], observer: &mut dyn Observer) -> Result<(), OpsError> {
         for source in sources {
-            let (described, Some(topic)) =
-                (&self.source.contents.topics[source], self.topics.get_mut(source))
-            else {
-                continue;
-            };
+            let described = &self.source.contents.topics[source];
+            let Some(topic) = self.topics.get_mut(source) else { continue };
+
             let mut configs = described.configs.clone().unwrap_or_default();
             configs.extend(self.options.configs.clone());
             // A source that lists no replicas leaves their number to the target.
@@ -223,7 +233,8 @@ impl ClusterCopy {
         mut sources: Vec<String>,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let (by_target, mut warnings) = (self.sources_by_target(), Vec::new());
+        let by_target = self.sources_by_target();
+        let mut warnings = Vec::new();
         let brokers = i16::try_from(self.client.view().brokers().count()).unwrap_or(i16::MAX);
         while !sources.is_empty() {
             let new: Vec<NewTopic> =
@@ -239,6 +250,7 @@ impl ClusterCopy {
                 };
                 let foreign: Vec<String> =
                     new.configs.iter().filter(is_foreign).map(|(key, _)| key.clone()).collect();
+
                 match result {
                     Ok(created) => {
                         let mut retention = retention_of_source(&created.configs, &wanted);
@@ -277,6 +289,7 @@ impl ClusterCopy {
                 }
             }
         }
+
         warn_each(observer, warnings);
         Ok(())
     }
@@ -322,24 +335,27 @@ impl ClusterCopy {
         if new.is_empty() {
             return Ok(());
         }
-        let (sources, mut created) = (self.sources_by_target(), BTreeMap::new());
+
+        let sources = self.sources_by_target();
+        let mut created = BTreeMap::new();
         for (name, result) in self.client.create_topics(&new, false).await? {
             let Some(source) = sources.get(&name) else { continue };
             match result {
                 Ok(topic) => {
                     let id = topic.id.map(|id| id.to_string());
-                    self.topics
-                        .get_mut(source)
-                        .into_iter()
-                        .for_each(|topic| topic.progress.restart(id.clone()));
+                    if let Some(target) = self.topics.get_mut(source) {
+                        target.progress.restart(id.clone());
+                    }
                     created.insert(name, id);
                 }
                 Err(error) => {
-                    let topic = new.iter().find(|topic| topic.name == name);
-                    topic.into_iter().for_each(|topic| self.drop_topic(source, not_created(topic, &error)));
+                    if let Some(topic) = new.iter().find(|topic| topic.name == name) {
+                        self.drop_topic(source, not_created(topic, &error));
+                    }
                 }
             }
         }
+
         self.add_undo(UndoData::DeleteTopics { topics: created, written: BTreeMap::new() }, observer);
         Ok(())
     }

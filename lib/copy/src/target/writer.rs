@@ -73,24 +73,30 @@ impl PartitionWriter {
         appends: bool,
     ) -> usize {
         let (records, size) = self.batches.pop_front().expect("each result has its batch");
-        let (runs, bytes) = (take_first(&mut self.runs, *count), size * count / records);
+        let runs = take_first(&mut self.runs, *count);
+        let bytes = size * count / records;
         if *count < records {
             self.batches.push_front((records - count, size - bytes));
         }
+
         let partition = self.target.partition.0;
         let expected = progress.state.partitions[&partition].target_end;
         let failure = match result.as_ref().map(|offset| offset.map_or(expected, |offset| offset.0)) {
             Err(error) => Some(not_written(&self.target, runs[0].0, error)),
             Ok(target) => {
                 progress.record(Entry::Written { partition, runs, target });
-                let interleaved = (target > expected && !appends).then(|| {
+                if target < expected {
+                    Some(lost_records(&self.target))
+                } else if target > expected && !appends {
                     let message = format!("stopped copying to {}: another client writes to it", self.target);
-                    Failure { message, ..other_records(&self.target.topic) }
-                        .hint("stop that client, then continue with --append")
-                });
-                (target < expected).then(|| lost_records(&self.target)).or(interleaved)
+                    let failure = Failure { message, ..other_records(&self.target.topic) };
+                    Some(failure.hint("stop that client, then continue with --append"))
+                } else {
+                    None
+                }
             }
         };
+
         self.failure = self.failure.take().or(failure);
         self.skip_unselected(progress);
         bytes
@@ -110,26 +116,26 @@ impl ClusterCopy {
         for round in 0..=CONFLICTS_MAX {
             let mut conflicts = BTreeMap::new();
             for (partition, failure) in self.write_round(observer).await? {
-                let is_unknown = match failure.code.map(ErrorCode).filter(|_| round < CONFLICTS_MAX) {
-                    Some(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) => false,
+                let may_retry = round < CONFLICTS_MAX;
+                let is_unknown = match failure.code.map(ErrorCode) {
+                    Some(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) if may_retry => false,
                     Some(
                         ErrorCode::UNKNOWN_PRODUCER_ID
                         | ErrorCode::INVALID_PRODUCER_EPOCH
                         | ErrorCode::INVALID_PRODUCER_ID_MAPPING,
-                    ) => true,
+                    ) if may_retry => true,
                     _ => {
                         self.tally.fail(partition, failure);
                         continue;
                     }
                 };
-                conflicts.insert(
-                    partition.clone(),
-                    (is_unknown, self.progress(&partition).map(|known| known.sequence)),
-                );
+                let rejected = self.progress(&partition).map(|known| known.sequence);
+                conflicts.insert(partition, (is_unknown, rejected));
             }
             if conflicts.is_empty() {
                 break;
             }
+
             tokio::time::sleep(CONFLICT_PAUSE * (round + 1)).await;
             self.resume(conflicts.keys().cloned().collect(), observer).await?;
             for (partition, (is_unknown, rejected)) in conflicts {
@@ -152,18 +158,27 @@ impl ClusterCopy {
             if self.progress(partition).is_none() {
                 self.record(partition, Entry::At { partition: index, source: range.start, target: 0 });
             }
-            let Some(known) = self.progress(partition).filter(|_| !range.is_empty()) else { continue };
+            if range.is_empty() {
+                continue;
+            }
+            let Some(known) = self.progress(partition) else { continue };
+
             let start = known
                 .sequence
                 .unwrap_or(self.topics[&*partition.topic].progress.mark.sequence_at(known.target_end));
             self.record(partition, Entry::producer(index, start));
             self.record_leader_epoch(partition);
-            let (target, (runs, batches)) = (self.target_of(partition), Default::default());
-            writers.insert(
-                partition.clone(),
-                PartitionWriter { target, start, runs, batches, read_end: range.start, failure: None },
-            );
+            let writer = PartitionWriter {
+                target: self.target_of(partition),
+                start,
+                runs: VecDeque::new(),
+                batches: VecDeque::new(),
+                read_end: range.start,
+                failure: None,
+            };
+            writers.insert(partition.clone(), writer);
         }
+
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;
         Ok(writers)
     }
@@ -178,12 +193,15 @@ impl ClusterCopy {
         let sources: BTreeMap<_, _> =
             writers.iter().map(|(source, writer)| (writer.target.clone(), source.clone())).collect();
         self.tally.begin_progress("copying", &ranges);
+
         let options =
             ProducerOptions { delivery_timeout: self.options.delivery_timeout, ..Default::default() };
-        let (producer, (sender, mut results)) =
-            (Producer::new(&self.client, options), mpsc::unbounded_channel::<BatchResult>());
+        let producer = Producer::new(&self.client, options);
+        let (sender, mut results) = mpsc::unbounded_channel::<BatchResult>();
         let mut reading = Some(Box::pin(read_next(self.source.read(ranges, Purpose::Produce)?, Vec::new())));
-        let (mut stopped, mut buffered) = (Vec::new(), 0);
+        let mut stopped = Vec::new();
+        let mut buffered = 0;
+
         while reading.is_some() || buffered > 0 {
             let has_room = reading.is_some() && buffered < BUFFER_BYTES;
             let read = async { reading.as_mut().expect("the branch is enabled").await };
@@ -192,6 +210,7 @@ impl ClusterCopy {
                 result = results.recv() => (result, None),
                 read = read, if has_room => (None, Some(read)),
             };
+
             if let Some(result) = result
                 && let source = &sources[&result.partition]
                 && let Some((writer, topic)) =
@@ -203,8 +222,11 @@ impl ClusterCopy {
                 if result.result.is_ok() {
                     self.tally.count(source, (result.count, bytes));
                 }
-                stopped.extend(writer.failure.is_some().then(|| source.clone()));
+                if writer.failure.is_some() {
+                    stopped.push(source.clone());
+                }
             }
+
             let Some((reader, step)) = read else { continue };
             reading = step.is_some().then(|| Box::pin(read_next(reader, std::mem::take(&mut stopped))));
             if let Some(piece) = step.and_then(|step| self.tally.note(step, observer))
@@ -216,15 +238,13 @@ impl ClusterCopy {
                 topic.with_progress(ProgressFile::flush)?;
                 for batch in piece.batches {
                     buffered += batch.bytes.len();
-                    let (partition, results) = (writer.target.clone(), sender.clone());
-                    producer
-                        .send_batch(EncodedBatch {
-                            partition,
-                            bytes: batch.bytes,
-                            start: writer.start,
-                            results,
-                        })
-                        .await?;
+                    let encoded = EncodedBatch {
+                        partition: writer.target.clone(),
+                        bytes: batch.bytes,
+                        start: writer.start,
+                        results: sender.clone(),
+                    };
+                    producer.send_batch(encoded).await?;
                 }
                 // The producer shares this thread, and would otherwise wait for the conversion of the next records.
                 tokio::task::yield_now().await;
