@@ -79,8 +79,10 @@ pub struct Facts {
 impl Facts {
     /// Returns the fault tolerance of a quorum that has a leader and knows its voters.
     pub fn margin(&self) -> Option<FaultTolerance> {
-        let quorum =
-            self.quorum.as_ref().filter(|_| !self.is_quorum_lost() && !self.history.is_controller_new)?;
+        let quorum = self.quorum.as_ref()?;
+        if self.is_quorum_lost() || self.history.is_controller_new {
+            return None;
+        }
         Some(FaultTolerance::of(quorum, None))
     }
 

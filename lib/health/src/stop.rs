@@ -63,13 +63,14 @@ impl Replication<'_> {
         if self.leader.is_none() {
             return "offline: it can be neither read nor written".to_owned();
         }
-        let in_sync = self.isr.len() as i64;
         // Such a broker may be the failure that the ISR seems to tolerate.
         if let Some(id) = silent {
             return format!(
                 "broker {id} is in the ISR but does not answer: writes may fail until it is removed"
             );
         }
+
+        let in_sync = self.isr.len() as i64;
         let isr = comma_separated(self.isr);
         let Some(min) = min_isr.map(i64::from) else {
             return match in_sync {
@@ -77,9 +78,12 @@ impl Replication<'_> {
                 _ => format!("{in_sync} in sync; min.insync.replicas is not known yet"),
             };
         };
+
         let counts = format!("{in_sync} in sync, min.insync.replicas {min}");
         let spare = in_sync - min.max(1);
-        if let Some(reason) = no_failover.filter(|_| spare > 0) {
+        if spare > 0
+            && let Some(reason) = no_failover
+        {
             return format!("{counts}, but {reason}");
         }
         match spare {

@@ -37,12 +37,14 @@ pub struct Churn {
 impl Churn {
     /// Adds the changes between two observations to those of the earlier one.
     pub(super) fn of(previous: &GroupObservation, now: &GroupObservation) -> Self {
-        let known =
-            Some(&previous.times.churn).filter(|churn| churn.has_changed(FORGOTTEN_AFTER_MS, now.at_ms));
-        let mut churn = known.cloned().unwrap_or_default();
+        let known = &previous.times.churn;
+        let mut churn =
+            if known.has_changed(FORGOTTEN_AFTER_MS, now.at_ms) { known.clone() } else { Self::default() };
         churn.has_committed |=
             now.positions.iter().any(|(partition, at)| previous.committed(partition) != at.offset());
-        let (before, after) = (previous.member_ids(), now.member_ids());
+
+        let before = previous.member_ids();
+        let after = now.member_ids();
         if before == after {
             if previous.is_settled()
                 && (is_rebalancing(&now.group.state) || previous.group.epoch != now.group.epoch)
@@ -52,15 +54,19 @@ impl Churn {
             }
             return churn;
         }
+
         let has_worked = churn.has_committed || now.total().exact() == Some(0);
         if !before.is_empty() && before.is_disjoint(&after) && has_worked {
             return Self::default();
         }
+
         for member in previous.group.members.iter().filter(|member| !after.contains(member.id.as_str())) {
             if churn.joined.remove(&member.id).unwrap_or(0) == churn.rounds {
                 churn.rounds += 1;
-                (churn.period_ms, churn.round_ms) = (now.at_ms - churn.round_ms, now.at_ms);
-                (churn.left, churn.has_committed) = (Some(member.describe()), false);
+                churn.period_ms = now.at_ms - churn.round_ms;
+                churn.round_ms = now.at_ms;
+                churn.left = Some(member.describe());
+                churn.has_committed = false;
             }
         }
         churn.joined.extend(after.difference(&before).map(|id| ((*id).to_owned(), churn.rounds)));
@@ -87,10 +93,14 @@ impl Churn {
         if self.repeats >= REPEATS && self.is_recent(now_ms) {
             return Some(format!("at least {} rebalances in a row with the same members", self.repeats));
         }
+
         let needed = if self.period_ms < FAST_MS { 2 } else { REPEATS };
         let goes_on =
             self.period_ms < FORGOTTEN_AFTER_MS && now_ms - self.round_ms < FAST_MS.max(2 * self.period_ms);
-        let member = self.left.as_ref().filter(|_| self.rounds >= needed && goes_on)?;
+        if self.rounds < needed || !goes_on {
+            return None;
+        }
+        let member = self.left.as_ref()?;
         Some(format!("{member} keeps leaving and joining: at least {} times", self.rounds))
     }
 }

@@ -200,13 +200,15 @@ impl GroupEvidence {
 
     /// Returns the topics in which a running group has committed offsets, but that no member reads.
     pub(crate) fn abandoned_topics(&self) -> BTreeSet<&str> {
-        let (seen, members) = (&self.second, &self.second.group.members);
+        let seen = &self.second;
+        let members = &seen.group.members;
         if !seen.is_settled()
             || members.is_empty()
             || members.iter().any(|member| member.assignment.is_none())
         {
             return BTreeSet::new();
         }
+
         let mut topics: BTreeSet<&str> = seen.positions.keys().map(|partition| &*partition.topic).collect();
         let assigned = members.iter().flat_map(|member| member.assignment.iter().flatten());
         let subscribed = members.iter().flat_map(|member| member.topics.iter().flatten());

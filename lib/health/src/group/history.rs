@@ -88,11 +88,13 @@ impl GroupHistory {
 
     /// Adds the result of [`Self::observe`], and returns the evidence that ends with it.
     pub fn add(&mut self, mut seen: GroupObservation) -> GroupEvidence {
-        let (packed, step_ms) =
-            (Arc::new(PackedObservation::of(&seen, self.latest.as_deref())), self.step_ms(&seen.group));
+        let packed = Arc::new(PackedObservation::of(&seen, self.latest.as_deref()));
+        let step_ms = self.step_ms(&seen.group);
         let partitions = std::mem::take(&mut seen.times.partitions);
-        (self.times, self.partition_times) = (seen.times.clone(), Some(PackedList::of(partitions.values())));
+        self.times = seen.times.clone();
+        self.partition_times = Some(PackedList::of(partitions.values()));
         seen.times.partitions = partitions;
+
         let is_due = |checkpoint: &Arc<PackedObservation>| packed.at_ms - checkpoint.at_ms >= step_ms;
         let mut due =
             self.checkpoints.iter().rev().filter(|checkpoint| is_due(checkpoint)).map(|due| due.unpack());
@@ -102,12 +104,14 @@ impl GroupHistory {
             }
             _ => GroupEvidence { is_provisional: seen.may_change(), ..GroupEvidence::of(seen.clone(), seen) },
         };
+
         if self.checkpoints.back().is_none_or(is_due) {
             self.checkpoints.push_back(Arc::clone(&packed));
         }
         if self.checkpoints.len() > CHECKPOINTS {
             self.checkpoints.pop_front();
         }
+
         let pause_ms = if packed.group.members.is_empty() { self.pause_ms } else { 0 };
         self.latest = Some(packed);
         let usual_wait_ms = self.commit_wait_ms.max(pause_ms);

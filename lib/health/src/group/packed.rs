@@ -79,7 +79,9 @@ impl PackedObservation {
                 positions.push((TopicPartition { topic: Arc::clone(&topic), partition }, position));
             }
         }
-        let (group, positions) = (GroupDescription::clone(&self.group), positions.into_iter().collect());
+
+        let group = GroupDescription::clone(&self.group);
+        let positions = positions.into_iter().collect();
         GroupObservation { at_ms: self.at_ms, group, positions, times: GroupTimes::default() }
     }
 }

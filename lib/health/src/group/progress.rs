@@ -51,6 +51,7 @@ impl StalledPartition<'_> {
 pub(crate) fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> bool {
     let log = observation.log(partition);
     let (Some(stable), Some(end)) = (log.stable_end, log.end) else { return false };
+
     // The markers of earlier transactions can lie between the committed offset and the open one.
     let next = match observation.times.partitions.get(partition).and_then(|times| times.next.as_ref()) {
         Some(NextRecord::Found(record)) => Some(record.offset),

@@ -83,10 +83,12 @@ fn suspicions(seen: &GroupObservation) -> Vec<String> {
         };
         return stopped_first(seen).into_iter().filter_map(describe).collect();
     }
+
     // Some brokers report no assignments during the rebalance of a classic group.
     let unread = || {
         partitions().filter_map(|(partition, times)| {
-            Some((partition, times.unread.filter(|_| times.has_timestamp())?.at_ms))
+            let since = times.unread?;
+            times.has_timestamp().then_some((partition, since.at_ms))
         })
     };
     let times = || unread().map(|(_, at_ms)| at_ms);
@@ -94,6 +96,7 @@ fn suspicions(seen: &GroupObservation) -> Vec<String> {
     if last_ms - first_ms <= 2 * STOPPED_WITHIN_MS {
         return Vec::new();
     }
+
     let first = unread().filter(|(_, at_ms)| at_ms - first_ms <= STOPPED_WITHIN_MS);
     vec![format!(
         "the oldest unread records are in {}, {} s older than in others: suspect the member that read them",
@@ -108,7 +111,8 @@ fn list<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> String 
 
 /// Finds a rebalance that is in progress, or that happened between the observations.
 pub(crate) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
-    let (first, second) = (&case.first.group, &case.second.group);
+    let first = &case.first.group;
+    let second = &case.second.group;
     let since = case.second.times.state;
     let state = format!("state {} for {}", second.state, since.describe(case.second.at_ms));
     let stuck = case.stuck_rebalance();
@@ -118,6 +122,7 @@ pub(crate) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
         (None, true) => ("rebalance in progress", vec![format!("state {}", second.state)]),
         (None, false) => ("the group has just rebalanced", Vec::new()),
     };
+
     if stuck.is_some() && second.state == "PreparingRebalance" {
         evidence.extend(suspicions(&case.second));
     }
@@ -127,6 +132,7 @@ pub(crate) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
         let seconds = (case.second.at_ms - case.first.at_ms) / 1000;
         evidence.push(format!("the group epoch went from {before} to {after} within {seconds} s"));
     }
+
     let advice = match stuck {
         Some(_) => {
             "restart the member that has stopped polling; otherwise the group waits until session.timeout.ms or max.poll.interval.ms removes it"
@@ -146,7 +152,8 @@ pub(crate) fn members_changed(case: &GroupEvidence) -> Option<GroupFinding> {
         let members = one.group.members.iter().filter(|member| !known.contains(member.id.as_str()));
         members.map(|member| format!("{verb}: {} ({})", member.describe(), member.id)).collect()
     };
-    let (first, second) = (&case.first, &case.second);
+    let first = &case.first;
+    let second = &case.second;
     problem(
         FindingId::MembersChanged,
         "members joined or left",
@@ -157,7 +164,8 @@ pub(crate) fn members_changed(case: &GroupEvidence) -> Option<GroupFinding> {
 
 /// Finds members that stay behind the epoch of the group.
 pub(crate) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
-    let (first, second) = (&case.first.group, &case.second.group);
+    let first = &case.first.group;
+    let second = &case.second.group;
     let was_behind: BTreeMap<&str, Option<i32>> = first
         .members
         .iter()
@@ -168,13 +176,18 @@ pub(crate) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
         member.is_behind(second) && was_behind.get(member.id.as_str()) == Some(&member.epoch)
     };
     let late: Vec<&GroupMember> = second.members.iter().filter(is_late).collect();
-    let epoch = second.epoch.filter(|_| !late.is_empty())?;
+    if late.is_empty() {
+        return None;
+    }
+
+    let epoch = second.epoch?;
     let describe = |member: &&GroupMember| {
         Some(format!("{} is at epoch {}, the group is at {epoch}", member.describe(), member.epoch?))
     };
     let mut evidence: Vec<String> = late.iter().filter_map(describe).collect();
     let holders = holders(&case.second);
     evidence.extend(second.members.iter().flat_map(|member| waits_for(member, &holders)));
+
     let advice = match second.group_type {
         GroupType::Share => {
             "the other members go on; a member without heartbeats is removed after its session"
@@ -206,8 +219,10 @@ fn waits_for(member: &GroupMember, holders: &BTreeMap<&TopicPartition, &GroupMem
     for partition in target.iter().filter(|partition| !assigned.contains(partition)) {
         missing.entry(holders.get(partition).map(|holder| holder.describe())).or_default().push(partition);
     }
+
     let line = |(holder, partitions): (Option<String>, Vec<&TopicPartition>)| {
-        let (name, partitions) = (member.describe(), list(partitions));
+        let name = member.describe();
+        let partitions = list(partitions);
         match holder {
             Some(holder) => format!("{name} waits for {partitions}, which {holder} still holds"),
             // Coordinators do not report which member still has to give up a partition.

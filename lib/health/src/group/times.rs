@@ -126,8 +126,10 @@ impl GroupTimes {
     /// Derives the times of an observation from those of the previous one.
     pub(crate) fn of(now: &GroupObservation, previous: Option<&GroupObservation>) -> Self {
         let start = Since { at_ms: now.at_ms, is_exact: previous.is_some() };
-        let state = previous.filter(|previous| is_same_state(previous, now));
-        let (assigned, members) = (now.assigned(), now.member_ids());
+        let in_same_state = previous.filter(|previous| is_same_state(previous, now));
+        let assigned = now.assigned();
+        let members = now.member_ids();
+
         let partition = |(partition, position): (&TopicPartition, &Position)| {
             let before = previous.and_then(|previous| previous.times.partitions.get(partition));
             let had = before.map_or(&[][..], |before| &before.owners);
@@ -145,13 +147,15 @@ impl GroupTimes {
                     .collect(),
                 None => Vec::new(),
             };
+
             let earlier = previous.zip(before).and_then(|(previous, times)| {
                 Some(Earlier { at_ms: previous.at_ms, position: previous.positions.get(partition)?, times })
             });
             (partition.clone(), PartitionTimes { owners, ..progress(now.at_ms, position, earlier) })
         };
+
         Self {
-            state: state.map_or(start, |previous| previous.times.state),
+            state: in_same_state.map_or(start, |previous| previous.times.state),
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
             written_ms: previous.and_then(|previous| written_ms(previous, now)),
             lost_ms: previous.and_then(lost_ms),
@@ -203,6 +207,7 @@ fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> Pa
         ..PartitionTimes::default()
     };
     let Some(earlier) = earlier else { return times };
+
     if earlier.position.offset() == position.offset() {
         times.committed = earlier.times.committed;
         times.committed_after_ms = earlier.times.committed_after_ms;
@@ -210,12 +215,14 @@ fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> Pa
         times.committed.is_exact = true;
         times.committed_after_ms = Some(earlier.at_ms);
     }
+
     let is_same_record = has_lag && earlier.position.next_offset() == position.next_offset();
     if is_same_record && earlier.times.unread.is_some() {
         times.unread = earlier.times.unread;
     } else if has_lag {
         times.unread = written(at_ms, position, earlier).or(times.unread);
     }
+
     let may_be_aborted = |record: &RecordTime| {
         let was_open = earlier.position.log.stable_end.is_some_and(|stable| stable <= record.offset);
         was_open && Some(record.offset) < position.log.stable_end
@@ -234,18 +241,21 @@ fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> Pa
 /// Estimates when the first unread record was written, from two nearby offsets whose times are known. This needs no
 /// request and no right to read.
 fn written(at_ms: i64, position: &Position, earlier: Earlier<'_>) -> Option<Since> {
-    let (next, earlier_end) = (position.next_offset()?, earlier.position.log.end?);
+    let next = position.next_offset()?;
+    let earlier_end = earlier.position.log.end?;
     let between = |(from, from_ms): (Offset, i64), (to, to_ms): (Offset, i64)| {
         let share = (next - from) as f64 / (to - from) as f64;
         let is_near = from <= next && to_ms - from_ms <= INTERPOLATED_MAX_MS;
         is_near.then(|| Since { at_ms: from_ms + ((to_ms - from_ms) as f64 * share) as i64, is_exact: true })
     };
+
     if next >= earlier_end {
         // A single record may have arrived at any time, so the first one is assumed after an even share of the interval.
         let end = position.log.end.filter(|end| *end > next)?;
         let start_ms = earlier.at_ms + (at_ms - earlier.at_ms) / (end - earlier_end).saturating_add(1);
         return between((earlier_end, start_ms), (end, at_ms));
     }
+
     let known = earlier.position.next_offset().zip(earlier.times.unread.filter(|unread| unread.is_exact));
     let estimate =
         known.and_then(|(from, unread)| between((from, unread.at_ms), (earlier_end, earlier.at_ms)));

@@ -152,7 +152,8 @@ impl PartitionEvidence {
 
     /// Returns the state of the partition.
     pub fn state(&self) -> State {
-        let (replicas, isr) = (self.ids(|_| true), self.ids(|replica| replica.now.in_sync));
+        let replicas = self.ids(|_| true);
+        let isr = self.ids(|replica| replica.now.in_sync);
         let replication = self.replication(&replicas, &isr);
         if replication.leader.is_none() {
             State::Leaderless
@@ -181,11 +182,12 @@ impl PartitionEvidence {
         let Some(replica) = self.replicas.iter().find(|replica| replica.now.broker == id.0) else {
             return ReplicaFacts { broker: BrokerState::Missing, ..ReplicaFacts::default() };
         };
+
         let seconds = self.between.as_secs_f64().max(0.001);
         let of_leader = self.leader().and_then(ReplicaObservations::gained).unwrap_or(0);
         ReplicaFacts {
             broker: replica.broker(),
-            failure: replica.now.trouble.clone().filter(|_| replica.now.has_failed),
+            failure: if replica.now.has_failed { replica.now.trouble.clone() } else { None },
             is_offline: replica.now.is_offline,
             behind: replica.now.behind,
             gain: replica.gained().map(|gained| (gained - of_leader) as f64 / seconds),
@@ -204,9 +206,11 @@ impl PartitionEvidence {
 
     /// Returns the causes of the state, including those of replicas in the ISR that do not fetch.
     pub fn findings(&self) -> Vec<PartitionFinding> {
-        let (replicas, isr) = (self.ids(|_| true), self.ids(|replica| replica.now.in_sync));
+        let replicas = self.ids(|_| true);
+        let isr = self.ids(|replica| replica.now.in_sync);
         let replication = self.replication(&replicas, &isr);
         let mut findings = super::findings(replication, self.eligible.as_deref(), |id| self.replica(id));
+
         for id in self.ids(|replica| replica.now.in_sync && self.is_stalled(replica)) {
             if findings.iter().any(|finding| finding.broker == Some(id)) {
                 continue;
@@ -228,6 +232,7 @@ impl PartitionEvidence {
             broker: None,
             finding: format!("{}; {}; {}", transaction.describe(), transaction.effect(), transaction.next()),
         }));
+
         let mut add = |confidence, broker: Option<NodeId>, finding: String| {
             lines.push(Evidence { confidence, broker: broker.map(|id| id.0), finding });
         };
@@ -261,6 +266,7 @@ impl PartitionEvidence {
             }
             State::Reassigning | State::UnderMinIsr | State::Blocked => {}
         }
+
         for id in self.ids(|replica| !replica.now.in_sync) {
             if self.adding.contains(&id) {
                 let finding = format!("a reassignment is adding a replica on broker {id}");
@@ -268,10 +274,10 @@ impl PartitionEvidence {
             }
         }
         if !self.awaited.is_empty() {
-            lines.push(Evidence::of(&PartitionFinding::of_reassignment(&self.awaited, |id| {
-                self.replica(id).broker
-            })));
+            let finding = PartitionFinding::of_reassignment(&self.awaited, |id| self.replica(id).broker);
+            lines.push(Evidence::of(&finding));
         }
+
         lines.sort_by_key(|line| line.confidence);
         // Each transaction of the partition has a line of its own.
         let causes = self.causes.iter().filter(|cause| cause.kind != CauseKind::HangingTransaction);
@@ -284,7 +290,11 @@ impl Evidence {
         let is_inferred = cause.kind.family() == Family::Replication || cause.kind == CauseKind::BrokerCutOff;
         Self {
             confidence: if is_inferred { Confidence::Likely } else { Confidence::Certain },
-            broker: cause.scope.nodes.first().filter(|_| cause.scope.nodes.len() == 1).map(|id| id.0),
+            broker: if cause.scope.nodes.len() == 1 {
+                cause.scope.nodes.first().map(|id| id.0)
+            } else {
+                None
+            },
             finding: cause.summary(),
         }
     }

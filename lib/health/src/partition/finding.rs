@@ -187,6 +187,7 @@ pub fn findings(
         };
         findings.push(PartitionFinding { broker: None, cause: Reason::NoLeader(candidates) });
     }
+
     // Without a leader, no replica can copy records, and a replica that is being added is expected to lack some.
     let may_lag = |id: &NodeId| replication.leader.is_none() || replication.adding.contains(id);
     let is_missing = |id: &NodeId| match facts(*id).broker {
@@ -211,6 +212,7 @@ impl Reason {
         if let Some(failure) = replica.failure() {
             return Self::Failed(failure);
         }
+
         let (Some(behind), Some(gain)) = (replica.behind, replica.gain) else { return Self::Unknown };
         if behind == 0 {
             Self::CaughtUp

@@ -60,7 +60,7 @@ pub(crate) fn find(facts: &Facts) -> Vec<Cause> {
 fn cause_of(facts: &Facts, connector: &Summary) -> Option<Cause> {
     // The groups and topics of another cluster may have the same names.
     let other_cluster = facts.connect.other_cluster.as_ref();
-    let group_id = connector.group.as_deref().filter(|_| other_cluster.is_none());
+    let group_id = if other_cluster.is_some() { None } else { connector.group.as_deref() };
     let group = facts.groups.iter().find(|group| Some(&*group.id) == group_id);
     let has_group_problem = group.is_some_and(|group| group.problem.is_some());
 

@@ -33,9 +33,8 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let observation = &case.second;
     let mut evidence = Vec::new();
     for partition in case.read_partitions() {
-        let (Some(committed), log) = (observation.committed(partition), observation.log(partition)) else {
-            continue;
-        };
+        let Some(committed) = observation.committed(partition) else { continue };
+        let log = observation.log(partition);
         if let Some(start) = log.start.filter(|start| committed < *start) {
             let gone = start - committed;
             evidence.push(format!(
