@@ -26,7 +26,8 @@ pub(crate) struct IdleConnections(Mutex<Vec<IdleConnection>>);
 impl IdleConnections {
     /// Takes the newest connection of the current runtime.
     pub(crate) fn take(&self) -> Option<HttpConnection> {
-        let (mut idle, runtime) = (self.lock(), Handle::current().id());
+        let mut idle = self.lock();
+        let runtime = Handle::current().id();
         idle.retain(|idle| idle.since.elapsed() < MAX_IDLE_TIME);
         let index = idle.iter().rposition(|idle| idle.runtime == runtime)?;
         Some(idle.remove(index).connection)

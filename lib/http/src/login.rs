@@ -103,9 +103,8 @@ fn own_bearer_source(service: Service, options: &Options) -> Option<BearerSource
 }
 
 fn own_bearer(service: Service, options: &Options) -> Result<Option<Login>, Error> {
-    let (Some(source), oauth) = (own_bearer_source(service, options), &options.service(service).oauth) else {
-        return Ok(None);
-    };
+    let Some(source) = own_bearer_source(service, options) else { return Ok(None) };
+    let oauth = &options.service(service).oauth;
     let required = |is_set: bool, wanted| {
         if is_set {
             Ok(())
@@ -113,6 +112,7 @@ fn own_bearer(service: Service, options: &Options) -> Result<Option<Login>, Erro
             Err(missing(&service.property(wanted), &format!("the login to the {}", service.name())))
         }
     };
+
     Ok(Some(match source {
         BearerSource::StaticToken => {
             required(oauth.token.is_some(), "bearer.auth.token")?;
@@ -135,9 +135,12 @@ fn own_bearer(service: Service, options: &Options) -> Result<Option<Login>, Erro
 
 /// Returns the OAuth settings of the brokers, with those that the service has of its own.
 fn inherited_oauth(service: Service, options: &Options) -> OauthOptions {
-    let (own, mut oauth) = (options.service(service).oauth.clone(), options.security.sasl().oauth.clone());
+    let own = options.service(service).oauth.clone();
+    let mut oauth = options.security.sasl().oauth.clone();
     if own.endpoint.is_some() {
-        (oauth.endpoint, oauth.token, oauth.command) = (own.endpoint, None, None);
+        oauth.endpoint = own.endpoint;
+        oauth.token = None;
+        oauth.command = None;
         oauth.handler = LoginHandler::Kafka;
     }
     oauth.client_id = own.client_id.or(oauth.client_id);
@@ -157,11 +160,8 @@ pub(crate) fn identity_pool<'a>(
     let is_inherited = matches!(credentials, Some(Credentials::Bearer(_))) && !has_own_token;
     let of_brokers =
         options.security.sasl().oauth.extensions.iter().rfind(|(name, _)| name == "identityPoolId");
-    options
-        .service(service)
-        .identity_pool
-        .as_deref()
-        .or(of_brokers.filter(|_| is_inherited).map(|(_, pool)| pool.as_str()))
+    let inherited = if is_inherited { of_brokers.map(|(_, pool)| pool.as_str()) } else { None };
+    options.service(service).identity_pool.as_deref().or(inherited)
 }
 
 fn own_basic(service: Service, url: &ServiceUrl, options: &Options) -> Result<Option<Login>, Error> {
@@ -191,7 +191,8 @@ fn own_basic(service: Service, url: &ServiceUrl, options: &Options) -> Result<Op
 
 fn sasl_password(options: &Options) -> Option<Credentials> {
     let sasl = options.security.sasl();
-    let (user, password) = (sasl.username.as_ref()?, sasl.password.as_ref()?);
+    let user = sasl.username.as_ref()?;
+    let password = sasl.password.as_ref()?;
     Some(Credentials::Basic(Secret::new(format!("{user}:{}", password.expose()))))
 }
 
@@ -223,19 +224,26 @@ fn reason_to_withhold(service: Service, url: &ServiceUrl, options: &Options) -> 
 
 /// Returns the TLS settings of the brokers, with the stores that the service has of its own.
 pub(crate) fn tls_options(service: Service, options: &Options) -> TlsOptions {
-    let (own, mut tls) = (options.service(service).tls.clone(), options.security.tls().clone());
+    let own = options.service(service).tls.clone();
+    let mut tls = options.security.tls().clone();
     match own.trust {
         Some(trust) => {
-            (tls.trust, tls.trust_password) = (Some(trust), own.trust_password);
-            (tls.verify_certificate, tls.verify_host) = (true, true);
+            tls.trust = Some(trust);
+            tls.trust_password = own.trust_password;
+            tls.verify_certificate = true;
+            tls.verify_host = true;
         }
         // Hosted clusters often have a private authority for brokers, and a public one for HTTPS.
         None => tls.also_trusts_system = true,
     }
+
     if own.key.is_some() || own.certificate.is_some() {
-        (tls.key, tls.certificate) = (own.key, own.certificate);
-        (tls.key_store_password, tls.key_password) = (own.key_store_password, own.key_password);
+        tls.key = own.key;
+        tls.certificate = own.certificate;
+        tls.key_store_password = own.key_store_password;
+        tls.key_password = own.key_password;
     }
+
     tls.verify_host = options.service(service).verify_host.unwrap_or(tls.verify_host);
     tls
 }

@@ -106,6 +106,7 @@ impl Transport {
                 return Err(Error::new(ErrorKind::Config, message));
             }
         };
+
         Ok(Self {
             api,
             proxy,
@@ -193,11 +194,13 @@ impl Transport {
             let admitted = self.options.guard.check(operation);
             admitted.map_err(|refusal| Error::new(ErrorKind::Refused, refusal.to_string()))?;
         }
+
         let (count, first) = match call.server {
             Some(index) => (1, index),
             None => (self.servers.len(), self.preferred.load(Ordering::Relaxed)),
         };
-        let (mut pauses, mut may_have_been_done) = (PAUSES_MS.into_iter().map(Duration::from_millis), false);
+        let mut pauses = PAUSES_MS.into_iter().map(Duration::from_millis);
+        let mut may_have_been_done = false;
         let mut waited = vec![Duration::ZERO; self.servers.len()];
         loop {
             let mut failures = Vec::new();
@@ -211,12 +214,10 @@ impl Transport {
                 let server = &self.servers[index];
                 let outcome = timeout(wait, self.attempt(server, call)).await.unwrap_or_else(|_| {
                     waited[index] += wait;
-                    Err(timed_out(
-                        self.api.service,
-                        &server.url,
-                        if count == 1 { limit.total } else { waited[index] },
-                    ))
+                    let after = if count == 1 { limit.total } else { waited[index] };
+                    Err(timed_out(self.api.service, &server.url, after))
                 });
+
                 match outcome {
                     // A second deletion would report that there is nothing to delete.
                     Err(error) if error.may_have_been_done && call.method == Method::DELETE => {
@@ -231,12 +232,12 @@ impl Transport {
                     }
                 }
             }
+
             may_have_been_done |= failures.iter().any(|error| error.may_have_been_done);
             let is_busy = failures.iter().any(|error| error.kind == ErrorKind::Busy);
-            match pauses.next().or(is_busy.then_some(BUSY_PAUSE)).filter(|_| call.is_retried) {
-                Some(pause) if limit.left() > 2 * pause && failures.iter().any(Error::is_temporary) => {
-                    sleep(pause).await
-                }
+            let may_retry = call.is_retried && failures.iter().any(Error::is_temporary);
+            match pauses.next().or(is_busy.then_some(BUSY_PAUSE)) {
+                Some(pause) if may_retry && limit.left() > 2 * pause => sleep(pause).await,
                 _ => return Err(Error { may_have_been_done, ..combined(self.api.service, failures) }),
             }
         }
@@ -250,6 +251,7 @@ impl Transport {
             }
             _ => None,
         };
+
         let mut response = self.exchange_unless_rejected(server, call, credentials).await?;
         if let (StatusCode::UNAUTHORIZED, None, Login::OfBrokers(of_brokers)) =
             (response.status(), credentials, &server.login)
@@ -257,6 +259,7 @@ impl Transport {
             server.has_demanded_login.store(true, Ordering::Relaxed);
             response = self.exchange_unless_rejected(server, call, Some(of_brokers)).await?;
         }
+
         if response.status().is_success() {
             Ok(response.into_body())
         } else {
@@ -297,13 +300,14 @@ impl Transport {
         credentials: Option<&Credentials>,
     ) -> Result<Response<Bytes>, Error> {
         let request = self.request(url, call, credentials).await?;
-        let tls = self.tls.as_ref().filter(|_| url.is_tls());
+        let tls = if url.is_tls() { self.tls.as_ref() } else { None };
         let keep = |(response, connection): (Response<Bytes>, Option<HttpConnection>)| {
             if let Some(connection) = connection {
                 idle.keep(connection);
             }
             response
         };
+
         // The server may just have closed an idle connection. That would leave the outcome of a change unknown.
         if (self.api.operation)(call).is_none()
             && let Some(connection) = idle.take()
@@ -311,15 +315,12 @@ impl Transport {
         {
             return Ok(keep(sent));
         }
-        let (address, failed) =
-            (address_of(&url.uri), |error| without_response(self.api.service, url, error));
+
+        let address = address_of(&url.uri);
+        let failed = |error| without_response(self.api.service, url, error);
         let opened = HttpConnection::open(&address, tls, &self.options.tunnel, self.proxy.as_ref()).await;
-        opened
-            .map_err(failed)?
-            .send(request, tls, self.api.response_max_bytes)
-            .await
-            .map(keep)
-            .map_err(failed)
+        let connection = opened.map_err(failed)?;
+        connection.send(request, tls, self.api.response_max_bytes).await.map(keep).map_err(failed)
     }
 
     async fn request(
@@ -329,23 +330,28 @@ impl Transport {
         credentials: Option<&Credentials>,
     ) -> Result<Request<Bytes>, Error> {
         let url = url.to_string();
-        let url = (self.api.root_of)(&url).filter(|_| call.is_below_root).unwrap_or(&url);
+        let root = if call.is_below_root { (self.api.root_of)(&url) } else { None };
+        let url = root.unwrap_or(&url);
         let mut request = Request::builder()
             .method(call.method.clone())
             .uri(format!("{url}{}", call.path))
             .header(ACCEPT, format!("{}, application/json", self.api.media_type))
             .header(USER_AGENT, user_agent(&self.options.client_id));
+
         let service = self.api.service;
         for (name, value) in [
             (CONTENT_TYPE.as_str(), (!call.body.is_empty()).then_some(self.api.media_type)),
             ("target-sr-cluster", self.options.service(service).logical_cluster.as_deref()),
             ("confluent-identity-pool-id", identity_pool(service, &self.options, credentials)),
         ] {
-            request = value.into_iter().fold(request, |request, value| request.header(name, value));
+            if let Some(value) = value {
+                request = request.header(name, value);
+            }
         }
         if let Some(credentials) = credentials {
             request = request.header(AUTHORIZATION, self.authorization(credentials).await?);
         }
+
         let request = request.body(call.body.clone());
         request.map_err(|error| Error::new(ErrorKind::Config, format!("the request is invalid: {error}")))
     }
