@@ -42,7 +42,10 @@ impl Network {
 
     /// Returns the subnet of this size that contains this one, or `None` if there is none.
     pub(super) fn widened(self, free_bits: u32) -> Option<Self> {
-        let dropped = free_bits.checked_sub(self.free_bits).filter(|_| free_bits <= self.width())?;
+        if free_bits > self.width() {
+            return None;
+        }
+        let dropped = free_bits.checked_sub(self.free_bits)?;
         Some(Self { free_bits, leading: self.leading.checked_shr(dropped).unwrap_or(0), ..self })
     }
 
@@ -56,7 +59,8 @@ impl Host {
     pub(super) fn parse(text: &str, knows_subnets: bool) -> Self {
         let network = match text.parse() {
             Ok(address) => (address_in_acls(address) == text).then(|| Network::of(address)),
-            Err(_) => Network::parse(text).filter(|_| knows_subnets),
+            Err(_) if knows_subnets => Network::parse(text),
+            Err(_) => None,
         };
         match network {
             Some(network) => Self::Network(network),
