@@ -74,12 +74,15 @@ pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<Restored
             _ => {}
         }
     }
-    let (mut steps, mut values) = (0, Vec::new());
+
+    let mut earlier_steps = 0;
+    let mut values = Vec::new();
     for (part, plan) in parts {
-        values.extend(
-            plan.steps.iter().filter(|value| steps < sent.steps && sent.is_made(&value.object)).cloned(),
-        );
-        steps += if matches!(part, UndoData::Acls { .. }) { 2 } else { 1 };
+        let was_reached = earlier_steps < sent.steps;
+        if was_reached {
+            values.extend(plan.steps.iter().filter(|value| sent.is_made(&value.object)).cloned());
+        }
+        earlier_steps += if matches!(part, UndoData::Acls { .. }) { 2 } else { 1 };
     }
     values
 }

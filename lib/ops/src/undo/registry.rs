@@ -31,14 +31,17 @@ async fn compare(registry: &Registry, change: &RegistryChange) -> Result<Restore
             });
         }
     };
+
     let target = format!("{subject}@{version}");
     match registry.version_with(subject, Version::Number(version), Deleted::Included).await {
         Ok(found) if found.id == id => {}
         Err(error) if !error.is_not_found() => return Err(error.into()),
         _ => return Err(OpsError::failed(format!("{target} with schema {id} no longer exists"))),
     }
+
     let live = registry.versions(subject, Deleted::Hidden).await?;
-    let (is_live, is_newest) = (live.contains(&version), live.iter().all(|other| *other <= version));
+    let is_live = live.contains(&version);
+    let is_newest = live.iter().all(|other| *other <= version);
     let was_added = matches!(change, RegistryChange::Registered { .. });
     Ok(RestoredValue {
         target,
@@ -69,9 +72,12 @@ async fn apply(
         RegistryChange::Deleted { subject, version, .. } => {
             let mut source =
                 registry.version_with(subject, Version::Number(*version), Deleted::Included).await?.source;
-            for to in &mut source.references {
-                to.version = renumbered.get(&(to.subject.clone(), to.version)).copied().unwrap_or(to.version);
+            for reference in &mut source.references {
+                if let Some(new_version) = renumbered.get(&(reference.subject.clone(), reference.version)) {
+                    reference.version = *new_version;
+                }
             }
+
             registry.register(subject, &source, false).await?;
             let restored = registry.lookup(subject, &source, false).await?;
             renumbered.extend(restored.map(|restored| ((subject.clone(), *version), restored.version)));

@@ -116,15 +116,18 @@ async fn created(
             topic => existing.push(topic?),
         }
     }
+
     // The leaders of new topics may not be ready yet, so the request is retried.
     let wanted: Vec<_> =
         measure::all_partitions(&existing).into_iter().map(|name| (name, OffsetSpec::Latest)).collect();
     let ends = client.offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+
     let mut steps = Vec::new();
     for topic in &existing {
         let name = &topic.name;
         let id = topic.id.map(|id| id.to_string());
         let is_same = topics.get(name).is_some_and(|made| made.is_none() || *made == id);
+
         // New records in the topic would be lost.
         let partitions = measure::all_partitions([topic]);
         let written: Option<i64> =
@@ -134,6 +137,7 @@ async fn created(
             Some(written) => format!("{} written", counted(written, "record")),
             None => "number of records unknown".to_owned(),
         };
+
         steps.push(RestoredValue {
             target: format!("topic \"{name}\""),
             object: Target::Topic(name.clone()),
