@@ -45,6 +45,7 @@ pub fn json(record: &RecordRef<'_>) -> serde_json::Result<Vec<u8>> {
         "key": key,
         "value": value,
     });
+
     if let (Some(error), Some(fields)) = (error, line.as_object_mut()) {
         fields.insert("error".to_owned(), error.into());
     }
@@ -96,6 +97,7 @@ fn decode(record: &RecordRef<'_>) -> Decoded {
         value: bytes(record.value),
         error: Some(error),
     };
+
     let found = match &**record.topic {
         "__cluster_metadata" => {
             let decoded = MetadataRecord::decode(record.value.unwrap_or_default());
@@ -115,6 +117,7 @@ fn decode(record: &RecordRef<'_>) -> Decoded {
             }
         }
     };
+
     match found {
         Ok(Some((name, key, value))) => Decoded { name: Some(name), key, value, error: None },
         Ok(None) => raw("unknown record type".to_owned()),

@@ -162,6 +162,7 @@ impl Deliveries {
     fn finish_next(&mut self, result: Option<Result<Ack, Arc<Error>>>) {
         let Some(PendingRecord { origin, raw, progress }) = self.pending.pop_front() else { return };
         self.pending_bytes -= raw.len();
+
         let (cause, is_unknown) = match (progress, result) {
             (Progress::Sent(size, _), Some(Ok(ack))) => {
                 self.add_acknowledged(size.topic, ack);
@@ -180,6 +181,7 @@ impl Deliveries {
                 (Some(RecordFailure::Rejected(size, error)), is_unknown)
             }
         };
+
         self.has_failures = true;
         match cause {
             Some(cause) if self.failures.len() < KEPT_FAILURES => {

@@ -176,21 +176,27 @@ fn is_json(text: &str) -> bool {
 /// Indents JSON, or the start of it. The tokens are kept as written: a parser would round long numbers and drop
 /// repeated names.
 fn indent(json: &str) -> Vec<TokenLine> {
-    let (mut lines, mut line, mut depth) = (Vec::new(), TokenLine::new(), 0_usize);
+    let mut lines = Vec::new();
     let mut next_line = |line: &mut TokenLine, depth: usize| {
         let margin = (TokenKind::Punctuation, "  ".repeat(depth.min(INDENT_MAX)));
         lines.push(std::mem::replace(line, vec![margin]));
     };
-    let (mut rest, mut previous) = (json.trim_start(), "");
+
+    let mut line = TokenLine::new();
+    let mut depth = 0_usize;
+    let mut rest = json.trim_start();
+    let mut previous = "";
     while !rest.is_empty() {
         let (token, after) = rest.split_at(token_length(rest));
         rest = after.trim_start();
+
         let is_after_opening = matches!(previous, "{" | "[");
         let is_closing = matches!(token, "}" | "]");
         depth = (depth + usize::from(is_after_opening)).saturating_sub(usize::from(is_closing));
         if is_after_opening != is_closing || previous == "," {
             next_line(&mut line, depth);
         }
+
         line.push(match token {
             ":" => (TokenKind::Punctuation, ": ".to_owned()),
             "{" | "[" | "}" | "]" | "," => (TokenKind::Punctuation, token.to_owned()),
@@ -200,6 +206,7 @@ fn indent(json: &str) -> Vec<TokenLine> {
         });
         previous = token;
     }
+
     lines.push(line);
     lines
 }

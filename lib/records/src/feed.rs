@@ -103,6 +103,7 @@ impl RecordFeed {
                 if deliveries.failed_file.as_ref().is_some_and(FailedFile::has_failed) {
                     return Err(FeedError::Unsaved);
                 }
+
                 // The producer gets its records when it is dropped.
                 let mut reservation = None;
                 while let Some(input) = inputs.peek() {
@@ -116,12 +117,14 @@ impl RecordFeed {
                         deliveries.wait_for_next().await;
                         deliveries.collect_finished();
                     }
+
                     if deliveries.must_abort() {
                         return Ok(());
                     }
                     if taken == MAX_PENDING && deliveries.has_only_rejections() {
                         return Err(FeedError::OnlyRejections);
                     }
+
                     let (progress, stop) = match self.send(input, &mut reservation, warn).await {
                         Ok(progress) => (progress, Ok(())),
                         Err(error) => (Progress::Invalid, Err(error)),
@@ -133,6 +136,7 @@ impl RecordFeed {
                     taken += 1;
                 }
             }
+
             if deliveries.must_abort() {
                 return Ok(());
             }
@@ -160,6 +164,7 @@ impl RecordFeed {
         {
             return Err(FeedError::Unencoded { origin: origin.clone(), error: Box::new(error) });
         }
+
         if let Some(encoding) = input.encoding {
             warn(origin, FeedWarning::Encoding(encoding));
         }
@@ -168,11 +173,13 @@ impl RecordFeed {
                 warn(origin, FeedWarning::Schema(warning));
             }
         }
+
         let size = RecordSize { topic: Arc::clone(&record.topic), bytes: record.size() };
         if let Some(limiter) = &mut self.limiter {
             *reservation = None;
             limiter.wait(size.bytes).await;
         }
+
         // The broker would close the connection if a request is too large.
         if size.bytes > LARGE_BYTES
             && !self.is_compressed
@@ -180,6 +187,7 @@ impl RecordFeed {
         {
             return Ok(Progress::Failed(RecordFailure::AboveLimit(size, limit)));
         }
+
         if let Some(reservation) = reservation.as_mut().filter(|reservation| reservation.has_room(size.bytes))
         {
             return Ok(Progress::Sent(size, reservation.push(record)));
@@ -198,7 +206,9 @@ impl RecordFeed {
             return Box::new(|| LONGEST_BYTES);
         }
         let Some(topic) = topic else { return Box::new(|| REQUEST_MAX_BYTES) };
-        let (mut limits, runtime) = (SizeLimits::new(&self.limits.client), tokio::runtime::Handle::current());
+
+        let mut limits = SizeLimits::new(&self.limits.client);
+        let runtime = tokio::runtime::Handle::current();
         Box::new(move || {
             let (sender, limit) = tokio::sync::oneshot::channel();
             runtime.spawn(async move { sender.send(limits.of(&topic).await) });

@@ -256,15 +256,20 @@ impl Inputs {
             let source = io::Error::other("the reading thread has ended");
             InputEvent::End(Err(Unreadable { name: position.to_string(), source }))
         });
+
         match &event {
             InputEvent::Records(batch) => {
                 if let Some(Input { origin, .. }) = batch.last() {
-                    (position.unit, position.number) = (origin.unit, origin.number + 1);
+                    position.unit = origin.unit;
+                    position.number = origin.number + 1;
                 }
             }
             InputEvent::Unparsed { last, .. } => position.number = last + 1,
             InputEvent::Unsplit(_) => {}
-            InputEvent::End(end) => self.unreadable_at = self.positions.pop_front().filter(|_| end.is_err()),
+            InputEvent::End(end) => {
+                let ended_at = self.positions.pop_front();
+                self.unreadable_at = if end.is_err() { ended_at } else { None };
+            }
         }
         Some(event)
     }
@@ -285,7 +290,8 @@ impl SourceReader {
     }
 
     fn read(&self, source: Source) -> io::Result<()> {
-        let (mut recipe, file) = (self.rules.recipe.clone(), source.name());
+        let mut recipe = self.rules.recipe.clone();
+        let file = source.name();
         let mut reader: Box<dyn Read> = match source {
             Source::Stdin(reader) => reader,
             Source::File(path) => {
@@ -298,6 +304,7 @@ impl SourceReader {
         if self.rules.is_text() {
             reader = Box::new(TextStream::new(reader));
         }
+
         let mut splitter = Splitter::new(&self.rules, recipe, &self.limit, file);
         let mut last_count = 0;
         while !self.sender.is_closed() {
@@ -308,17 +315,20 @@ impl SourceReader {
             {
                 self.send(unparsed);
             }
+
             let mut batch = Vec::with_capacity(last_count + last_count / 8);
             batch.extend(std::iter::from_fn(|| splitter.next(is_all)));
             last_count = batch.len();
             if !batch.is_empty() {
                 self.send(InputEvent::Records(batch));
             }
+
             let has_unsplit_rest = splitter.is_lost() && !matches!(self.rules.cut, Cut::File);
             if has_unsplit_rest {
                 self.send(InputEvent::Unsplit(splitter.unsplit()));
             }
-            if is_all || (splitter.is_lost() && !(has_unsplit_rest && self.rules.keeps_raw)) {
+            let must_save_rest = has_unsplit_rest && self.rules.keeps_raw;
+            if is_all || (splitter.is_lost() && !must_save_rest) {
                 break;
             }
         }

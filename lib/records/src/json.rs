@@ -242,7 +242,8 @@ impl<'de> Visitor<'de> for DataVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<DataIn, A::Error> {
         let missing = || de::Error::custom("the object must have the field `base64` or `json`");
-        let (mut data, mut mark) = (None, None);
+        let mut data = None;
+        let mut mark = None;
         while let Some(name) = map.next_key::<String>()? {
             match name.as_str() {
                 "base64" if data.is_none() => {
@@ -302,7 +303,8 @@ struct HeadersIn(Vec<HeaderIn>);
 impl<'de> Deserialize<'de> for HeadersIn {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let parts: Vec<HeaderPart> = Vec::deserialize(deserializer)?;
-        let (mut headers, mut parts) = (Vec::with_capacity(parts.len()), parts.into_iter());
+        let mut headers = Vec::with_capacity(parts.len());
+        let mut parts = parts.into_iter();
         while let Some(part) = parts.next() {
             headers.push(match part {
                 HeaderPart::Whole(header) => header,
@@ -365,6 +367,7 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMa
             }
             _ => error.to_string(),
         })?;
+
     let topic = match (topic, line.topic) {
         (Some(topic), _) => Arc::clone(topic),
         (None, Some(topic)) => topic.into(),
@@ -377,6 +380,7 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMa
     if let Some(timestamp) = timestamp_ms.filter(|timestamp| *timestamp < 0) {
         return Err(format!("the timestamp {timestamp} is before 1970"));
     }
+
     let bytes = |data: DataIn| Bytes::from(data.0);
     let header = |header: HeaderIn| Header { key: bytes(header.key), value: header.value.map(bytes) };
     let mark = |data: &mut Option<DataIn>| data.as_mut()?.1.take();

@@ -140,8 +140,10 @@ impl LatestOffsets {
             let first = found.map(|(offsets, end)| *offsets.first().unwrap_or(end));
             return Some(ReadPlan { start: first.map_or(plan.start, StartAt::Offset), ..plan });
         }
+
         let (offsets, _) = found?;
-        let (start, stop) = (StartAt::Offset(*offsets.first()?), StopBefore::Offset(*offsets.last()? + 1));
+        let start = StartAt::Offset(*offsets.first()?);
+        let stop = StopBefore::Offset(*offsets.last()? + 1);
         Some(ReadPlan { start, stop: Some(stop), ..plan })
     }
 

@@ -54,29 +54,17 @@ pub async fn find<T>(
     options: &ConsumerOptions,
     mut select: impl AsyncFnMut(&RecordRef<'_>) -> Option<T>,
 ) -> Result<Newest<T>, Error> {
-    let whole =
-        |plan: &ReadPlan| ReadPlan { start: StartAt::Earliest, to_the_end: true, stop: None, ..plan.clone() };
-    let whole: Vec<ReadPlan> = plans.iter().map(whole).collect();
     let mut found =
         Newest { records: Vec::new(), ends: BTreeMap::new(), lost: Vec::new(), notices: Vec::new() };
-    let mut ends = Vec::new();
-    for (topic_partition, span) in client.spans_now(&whole, options.isolation).await {
-        match span {
-            Ok(span) => {
-                found.notices.extend(span.open_transaction().map(|notice| (topic_partition, notice)));
-                ends.push(span.range);
-            }
-            Err(error) => found.lost.push((topic_partition, error)),
-        }
-    }
-    found.ends =
-        ends.iter().map(|span| (span.topic_partition.clone(), span.until.unwrap_or(span.from))).collect();
+    let ranges = look_up_ranges(client, plans, options, &mut found).await;
+
     let width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
     let mut searches: BTreeMap<TopicPartition, Search> =
-        ends.iter().map(|span| (span.topic_partition.clone(), Search::new(span, width))).collect();
+        ranges.iter().map(|range| (range.topic_partition.clone(), Search::new(range, width))).collect();
     if count == 0 {
         return Ok(found);
     }
+
     let mut newest: BinaryHeap<Reverse<Ranked<T>>> = BinaryHeap::new();
     loop {
         let windows: Vec<OffsetRange> = searches
@@ -86,6 +74,7 @@ pub async fn find<T>(
         if windows.is_empty() {
             break;
         }
+
         let mut consumer = Consumer::new(client, options.clone());
         consumer.assign(windows);
         while let Some(event) = consumer.next_event().await? {
@@ -101,9 +90,12 @@ pub async fn find<T>(
                 }
                 ReadEvent::Delayed { .. } | ReadEvent::Grown { .. } => continue,
             };
+
             match read {
                 Ok(matching) => {
-                    searches.get_mut(&topic_partition).into_iter().for_each(|search| search.found += matching)
+                    if let Some(search) = searches.get_mut(&topic_partition) {
+                        search.found += matching;
+                    }
                 }
                 Err(error) => {
                     searches.remove(&topic_partition);
@@ -113,8 +105,38 @@ pub async fn find<T>(
             }
         }
     }
+
     found.records = newest.into_sorted_vec().into_iter().rev().map(|Reverse(ranked)| ranked.record).collect();
     Ok(found)
+}
+
+/// Returns the full offset range of each partition, and adds the ends, notices and errors to `found`.
+async fn look_up_ranges<T>(
+    client: &Client,
+    plans: &[ReadPlan],
+    options: &ConsumerOptions,
+    found: &mut Newest<T>,
+) -> Vec<OffsetRange> {
+    let whole =
+        |plan: &ReadPlan| ReadPlan { start: StartAt::Earliest, to_the_end: true, stop: None, ..plan.clone() };
+    let whole: Vec<ReadPlan> = plans.iter().map(whole).collect();
+
+    let mut ranges = Vec::new();
+    for (topic_partition, span) in client.spans_now(&whole, options.isolation).await {
+        match span {
+            Ok(span) => {
+                found.notices.extend(span.open_transaction().map(|notice| (topic_partition, notice)));
+                ranges.push(span.range);
+            }
+            Err(error) => found.lost.push((topic_partition, error)),
+        }
+    }
+
+    found.ends = ranges
+        .iter()
+        .map(|range| (range.topic_partition.clone(), range.until.unwrap_or(range.from)))
+        .collect();
+    ranges
 }
 
 /// Adds the selected records of a chunk that are among the newest `count`. Returns the number of selected records.

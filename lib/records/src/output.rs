@@ -261,11 +261,12 @@ impl RecordOutput {
 
     /// Returns true if a record matches key and filter.
     pub fn selects(&mut self, record: &RecordRef<'_>) -> bool {
-        let (decoded, RecordSelection { key, filter, .. }) =
-            (self.decoder.decode(record, self.tested), &self.selection);
+        let decoded = self.decoder.decode(record, self.tested);
         if !self.prints_stored {
             return self.selection.matches(record, decoded);
         }
+
+        let RecordSelection { key, filter, .. } = &self.selection;
         self.undecoded.add(record, decoded);
         key.as_ref().is_none_or(|key| key.matches(record, decoded))
             && filter.as_ref().is_none_or(|filter| filter.holds(record, &DecodedRecord::default()))
@@ -298,6 +299,7 @@ impl RecordOutput {
             self.append_selected(&record, cursor.marks)?;
             cursor.next_offset = Some(record.offset + 1);
         }
+
         while !self.is_complete() {
             if self.is_partition_complete(cursor.partition) {
                 return Ok(BatchStop::End);
@@ -305,6 +307,7 @@ impl RecordOutput {
             if self.text.len() >= BUFFER_BYTES {
                 return Ok(BatchStop::Pause(Duration::ZERO));
             }
+
             let record = match cursor.unread.take() {
                 Some(record) => record,
                 None => match cursor.records.next() {
@@ -316,6 +319,7 @@ impl RecordOutput {
                 cursor.unread = Some(record);
                 return Ok(BatchStop::Schema(schema));
             }
+
             let is_wanted =
                 self.latest.as_mut().is_none_or(|latest| latest.select(cursor.partition, record.offset));
             if is_wanted && self.selects(&record) {

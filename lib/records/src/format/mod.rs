@@ -160,10 +160,10 @@ fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
         Some('\\') => b'\\',
         Some('x') => {
             let digits: String = chars.by_ref().take(2).collect();
-            u8::from_str_radix(&digits, 16)
-                .ok()
-                .filter(|_| digits.len() == 2)
-                .ok_or_else(|| format!("\\x{digits} is not a byte: use two hex digits"))?
+            match u8::from_str_radix(&digits, 16) {
+                Ok(byte) if digits.len() == 2 => byte,
+                _ => return Err(format!("\\x{digits} is not a byte: use two hex digits")),
+            }
         }
         Some(other) => return Err(format!("unknown escape \\{other}")),
         None => return Err("unfinished escape at the end: use \\\\ for a backslash".to_owned()),
@@ -176,7 +176,10 @@ fn braces(chars: &mut std::str::Chars<'_>) -> Result<Option<String>, String> {
         return Ok(None);
     }
     chars.next();
-    let (mut inner, mut depth, mut is_token) = (String::new(), 1, false);
+
+    let mut inner = String::new();
+    let mut depth = 1;
+    let mut is_token = false;
     for c in chars.by_ref() {
         if !is_token {
             match c {

@@ -158,6 +158,7 @@ fn step(piece: Piece) -> Result<Step, String> {
         }
         Piece::Token(token, modifier) => (token, modifier),
     };
+
     let modifier = modifier.as_deref();
     match token {
         Token::Headers => Ok(Step::Headers),
@@ -206,7 +207,7 @@ fn check(steps: &[Step]) -> Result<(), String> {
             steps[..index].iter().any(|step| matches!(step, Step::Number(token, _) if *token == length))
         };
         let is_bounded = matches!(steps.get(index + 1), None | Some(Step::Literal(_)));
-        let sized = match step {
+        let has_known_length = match step {
             Step::Data(Token::Key, _) => is_sized(Token::KeyLength),
             Step::Data(Token::Value, _) => is_sized(Token::ValueLength),
             Step::EachHeader(_) if !is_sized(Token::HeaderCount) => {
@@ -214,9 +215,10 @@ fn check(steps: &[Step]) -> Result<(), String> {
             }
             Step::EachHeader(inner) => {
                 check(inner)?;
-                let ends = matches!(inner.last(), Some(Step::Literal(_)));
-                let is_sized = inner.iter().any(|step| matches!(step, Step::Number(Token::ValueLength, _)));
-                if !ends && !is_sized {
+                let ends_with_text = matches!(inner.last(), Some(Step::Literal(_)));
+                let has_value_length =
+                    inner.iter().any(|step| matches!(step, Step::Number(Token::ValueLength, _)));
+                if !ends_with_text && !has_value_length {
                     return Err(
                         "a header in %h{..} requires an end: text after it, or %V before %v".to_owned()
                     );
@@ -226,7 +228,8 @@ fn check(steps: &[Step]) -> Result<(), String> {
             Step::Data(..) | Step::Headers => false,
             _ => true,
         };
-        if !sized && !is_bounded {
+
+        if !has_known_length && !is_bounded {
             return Err("put text between two fields, or the length of the first field before it".to_owned());
         }
     }
@@ -303,7 +306,8 @@ impl<'a> Cursor<'a> {
     }
 
     fn header(&mut self, steps: &[Step]) -> Result<Header, Stop> {
-        let (mut fields, mut sizes) = (Fields::default(), Sizes::default());
+        let mut fields = Fields::default();
+        let mut sizes = Sizes::default();
         for (index, step) in steps.iter().enumerate() {
             self.step(step, steps.get(index + 1), &mut sizes, &mut fields)?;
         }
@@ -341,7 +345,8 @@ impl<'a> Cursor<'a> {
                 Ok(bytes.iter().fold(0, |number, byte| number << 8 | i64::from(*byte)))
             }
             NumberForm::Hex(digits) => {
-                let (at, text) = (self.at, self.take(digits)?);
+                let at = self.at;
+                let text = self.take(digits)?;
                 let text = std::str::from_utf8(text).map_err(|_| wrong(at))?;
                 u64::from_str_radix(text, 16).map(u64::cast_signed).map_err(|_| wrong(at))
             }
@@ -354,7 +359,9 @@ impl<'a> Cursor<'a> {
                     None if self.is_all => rest.len(),
                     None => return Err(Stop::Incomplete),
                 };
-                let (at, text) = (self.at, self.take(end)?);
+
+                let at = self.at;
+                let text = self.take(end)?;
                 let text = std::str::from_utf8(text).map_err(|_| wrong(at))?;
                 text.parse().map_err(|_| wrong(at))
             }
@@ -394,16 +401,19 @@ impl<'a> Cursor<'a> {
             Some(Step::Literal(end)) => rest.windows(end.len()).position(|window| window == end.as_slice()),
             _ => None,
         };
+
         if let (Lines::Records, Some(Step::Literal(end))) = (self.lines, next)
             && rest[..found.unwrap_or(rest.len())].contains(&b'\n')
         {
             let end = String::from_utf8_lossy(end).into_owned();
             return Err(Stop::Wrong(format!("the line ends before {end:?}")));
         }
+
         let is_before_line_end = matches!(next, Some(Step::Literal(end)) if end.starts_with(b"\n"));
         if self.lines != Lines::Binary && is_before_line_end {
             found = found.map(|at| if rest[..at].ends_with(b"\r") { at - 1 } else { at });
         }
+
         match found {
             Some(at) => self.take(at).map(<[u8]>::to_vec),
             None if self.is_all => self.take(rest.len()).map(<[u8]>::to_vec),

@@ -111,12 +111,14 @@ impl RecordWriter {
     /// Prints a record.
     pub fn write(&self, out: &mut Vec<u8>, subject: Subject<'_>) {
         let record = subject.record;
-        let decoded = |field: RecordField| subject.decoded[field].text().filter(|_| self.fields[field]);
+        let decoded =
+            |field: RecordField| if self.fields[field] { subject.decoded[field].text() } else { None };
         let data = |out: &mut Vec<u8>, field, form: &DataForm| match (decoded(field), form) {
             (Some(json), DataForm::Plain | DataForm::Json) => self.data(out, Some(json), &DataForm::Plain),
             _ => self.data(out, field.of(record), form),
         };
         let size = |field| length(decoded(field).or(field.of(record)));
+
         for part in &self.parts {
             match part {
                 Part::Literal(bytes) => out.extend_from_slice(bytes),
@@ -347,7 +349,9 @@ impl Unpack {
     }
 
     fn write(&self, out: &mut Vec<u8>, bytes: &[u8]) {
-        let (mut rest, mut is_little, mut is_first) = (bytes, false, true);
+        let mut rest = bytes;
+        let mut is_little = false;
+        let mut is_first = true;
         for letter in self.0.chars() {
             let width = match letter {
                 '<' | '>' | '=' => {
@@ -360,14 +364,17 @@ impl Unpack {
                 'q' | 'Q' => 8,
                 _ => 0,
             };
+
             if !std::mem::take(&mut is_first) && letter != 'x' {
                 out.push(b' ');
             }
+
             let field = if letter == 's' { rest } else { &rest[..width.min(rest.len())] };
             if field.len() < width || (letter == '$' && !rest.is_empty()) {
                 return out.extend_from_slice(b"<too short or too long>");
             }
             rest = &rest[field.len()..];
+
             match letter {
                 'x' | '$' => {}
                 'c' | '.' | 's' => safe(out, field),

@@ -165,17 +165,20 @@ impl Search {
             SearchStart::Newest | SearchStart::Follow | SearchStart::Before(_) => Direction::Backward,
             SearchStart::From(_) | SearchStart::After(_) => Direction::Forward,
         };
+
         let options = ConsumerOptions { isolation: request.isolation, ..ConsumerOptions::default() };
         let mut follower = Consumer::new(client, options.clone());
         if request.partition.is_none() {
             follower.watch_partitions(request.topic.clone(), count);
         }
+
         let registry = if request.is_raw { Ok(None) } else { registry };
         let decoder = RecordDecoder::new(DecoderOptions {
             registry: registry.clone().unwrap_or_default(),
             retries: request.start == SearchStart::Follow,
             ..DecoderOptions::default()
         });
+
         let mut search = Self {
             client: client.clone(),
             request,
@@ -244,13 +247,15 @@ impl Search {
             partitions,
             reason: reason.clone(),
         });
-        let unusable = self.registry_error.as_deref().filter(|_| self.decoder.has_skipped_frames());
+
+        let unusable = if self.decoder.has_skipped_frames() { self.registry_error.as_deref() } else { None };
         let of_registry = self.decoder.outage().map(ToString::to_string).or(unusable.map(str::to_owned));
         let of_registry = of_registry.map(|reason| PartitionProblem {
             kind: ProblemKind::Registry,
             partitions: Vec::new(),
             reason,
         });
+
         SearchProgress {
             records: self.page.records(),
             tested: self.tested,
@@ -284,9 +289,11 @@ impl Search {
             let leader = self.client.view().leader(&self.request.topic, id).map(|(leader, _)| leader);
             by_leader.entry(leader).or_default().push(ReadPlan { to_the_end: true, ..self.plan(id, start) });
         }
+
         for plans in by_leader.into_values() {
-            let (client, topic, isolation) =
-                (self.client.clone(), self.request.topic.clone(), self.request.isolation);
+            let client = self.client.clone();
+            let topic = self.request.topic.clone();
+            let isolation = self.request.isolation;
             self.lookups.spawn(async move {
                 if !pause.is_zero() {
                     sleep(pause).await;
@@ -407,7 +414,8 @@ impl Search {
 
     /// Adds the matches of a chunk to the page, or keeps the chunk until a schema has been loaded.
     fn add_chunk(&mut self, chunk: Chunk, is_followed: bool) {
-        let (id, before) = (chunk.topic_partition.partition, self.tested);
+        let id = chunk.topic_partition.partition;
+        let before = self.tested;
         match self.test(&chunk) {
             Ok(Some(schema)) => {
                 self.tested = before;

@@ -100,9 +100,15 @@ impl Page {
             Direction::Backward => log.start..origin,
             Direction::Forward => origin..log.end,
         };
-        let (read, width) = (origin..origin, self.first_width);
-        self.partitions
-            .insert(id, PartitionScan { log, wanted, read, window: None, width, matches: BTreeMap::new() });
+        let scan = PartitionScan {
+            log,
+            wanted,
+            read: origin..origin,
+            window: None,
+            width: self.first_width,
+            matches: BTreeMap::new(),
+        };
+        self.partitions.insert(id, scan);
     }
 
     /// Returns the offset after the newest record that has been read, if the partition was added.
@@ -119,9 +125,12 @@ impl Page {
             }
             Direction::Forward => scan.read.end..scan.wanted.end,
         };
-        scan.window = Some(Window { offsets: offsets.clone(), next: offsets.start, records: 0 })
-            .filter(|_| !offsets.is_empty());
-        scan.window.as_ref().map(|_| offsets)
+        if offsets.is_empty() {
+            return None;
+        }
+
+        scan.window = Some(Window { offsets: offsets.clone(), next: offsets.start, records: 0 });
+        Some(offsets)
     }
 
     /// Returns the partitions that are being read.
