@@ -300,7 +300,8 @@ fn ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
             (bytes.as_ref() == value.to_string().as_bytes()).then_some(Ordering::Equal)
         }
         (left, right) => {
-            let (mut left_digits, mut right_digits) = (itoa::Buffer::new(), itoa::Buffer::new());
+            let mut left_digits = itoa::Buffer::new();
+            let mut right_digits = itoa::Buffer::new();
             number::compare(left.number(&mut left_digits)?, right.number(&mut right_digits)?)
         }
     }

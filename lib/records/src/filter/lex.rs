@@ -58,11 +58,13 @@ const SIGNS: [&str; 18] =
 /// Splits an expression into tokens. The last one is [`Lexeme::End`].
 pub fn lex(text: &str) -> Result<Vec<(usize, Lexeme)>, SyntaxError> {
     let mut lexemes = Vec::new();
-    let (mut rest, mut column) = (text, 1);
+    let mut rest = text;
+    let mut column = 1;
     loop {
         let trimmed = rest.trim_start();
         column += rest[..rest.len() - trimmed.len()].chars().count();
         let Some(first) = trimmed.chars().next() else { break };
+
         let (lexeme, length) = match first {
             '"' | '\'' => quoted(trimmed, first, column)?,
             '0'..='9' => number(trimmed, column)?,
@@ -77,10 +79,12 @@ pub fn lex(text: &str) -> Result<Vec<(usize, Lexeme)>, SyntaxError> {
                 None => return Err(SyntaxError::at(column, format!("unexpected `{other}`"))),
             },
         };
+
         lexemes.push((column, lexeme));
         column += trimmed[..length].chars().count();
         rest = &trimmed[length..];
     }
+
     lexemes.push((column, Lexeme::End));
     Ok(lexemes)
 }

@@ -259,6 +259,7 @@ impl Parser {
                 return Err(SyntaxError::at(column, format!("expected a value, found {other}")));
             }
         };
+
         let constant = |constant| Ok(Operand::Constant(constant));
         match &*word.to_ascii_lowercase() {
             "true" => constant(Constant::Bool(true)),
