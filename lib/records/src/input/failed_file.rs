@@ -46,13 +46,15 @@ pub struct FailedFile {
 impl FailedFile {
     /// Creates the file, which may exist if it is empty. The second file is created with its first record.
     pub fn create(path: &Path, rules: &InputRules) -> Result<Self, SaveError> {
-        let mut second = path.as_os_str().to_owned();
-        second.push(UNKNOWN_SUFFIX);
-        let (mut unwritten, mut unknown) = (RecordFile::at(path.to_owned()), RecordFile::at(second.into()));
+        let mut unknown_path = path.as_os_str().to_owned();
+        unknown_path.push(UNKNOWN_SUFFIX);
+        let mut unwritten = RecordFile::at(path.to_owned());
+        let mut unknown = RecordFile::at(unknown_path.into());
         if unknown.path.exists() {
             unknown.open().map(drop).map_err(|source| unknown.error(source))?;
         }
         unwritten.open().map(drop).map_err(|source| unwritten.error(source))?;
+
         let form = match &rules.cut {
             Cut::Delimiter(ending) => Form::Input { ending: ending.clone(), is_text: rules.is_text() },
             Cut::Format(reader) => Form::Input { ending: reader.ending().to_vec(), is_text: rules.is_text() },
@@ -184,6 +186,7 @@ impl RecordFile {
     fn append(&mut self, form: &Form, raw: &[u8]) {
         let (Form::Input { ending, is_text }, Some(last)) = (form, raw.last()) else { return };
         self.buffer.extend_from_slice(raw);
+
         self.separator.clear();
         if !raw.ends_with(ending) {
             // A CR at the end of the record must not become part of a Windows line end.
@@ -195,7 +198,8 @@ impl RecordFile {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        let (buffer, length) = (std::mem::take(&mut self.buffer), self.length);
+        let buffer = std::mem::take(&mut self.buffer);
+        let length = self.length;
         let file = self.open()?;
         // Half a record must not be sent again.
         file.write_all(&buffer).inspect_err(|_| drop(file.set_len(length)))?;

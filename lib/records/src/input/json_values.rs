@@ -76,6 +76,7 @@ impl JsonValues {
         if self.layout == JsonLayout::Lines {
             return JsonPart::Line;
         }
+
         let is_blank =
             |byte: &&u8| byte.is_ascii_whitespace() && (**byte != b'\n' || self.place != Place::Lines);
         let blanks = rest.iter().take_while(is_blank).count();
@@ -99,6 +100,7 @@ impl JsonValues {
             (Place::AfterElement, _) => return self.invalid("expected , or ] before it".to_owned()),
             (Place::ArrayStart | Place::AfterComma, _) => return self.element(rest, is_all),
         };
+
         self.place = place;
         JsonPart::Separator(length)
     }

@@ -76,7 +76,8 @@ impl Origins {
 
 impl fmt::Display for Origins {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (mut previous, mut shown): (Option<&Origin>, u64) = (None, 0);
+        let mut previous: Option<&Origin> = None;
+        let mut shown: u64 = 0;
         // A range of unknown length is not part of the count, so it is always shown.
         let ranges =
             self.ranges.iter().enumerate().filter(|(at, range)| *at < SHOWN_RANGES || range.last.is_none());
@@ -94,6 +95,7 @@ impl fmt::Display for Origins {
             }
             shown += range.count();
         }
+
         if self.count > shown { write!(f, " and {} others", self.count - shown) } else { Ok(()) }
     }
 }

@@ -95,12 +95,15 @@ impl<'a> Splitter<'a> {
     /// Reads once. Returns true at the end of the input.
     pub fn fill(&mut self, reader: &mut dyn Read) -> io::Result<bool> {
         if self.skipped.is_some_and(|skipped| skipped > LONGEST_BYTES) {
-            let (origin, mib) = (self.origin(self.number + 1), LONGEST_BYTES >> 20);
+            let origin = self.origin(self.number + 1);
+            let mib = LONGEST_BYTES >> 20;
             return Err(io::Error::other(format!("{origin} has no end within {mib} MiB")));
         }
+
         self.buffer.drain(..self.start);
         self.searched -= self.start.min(self.searched);
         self.start = 0;
+
         let filled = self.buffer.len();
         self.buffer.resize(filled + READ_BYTES, 0);
         let count = loop {
@@ -145,7 +148,10 @@ impl<'a> Splitter<'a> {
     /// Returns the complete records in the buffer without parsing them, up to a blank line, if they end at a delimiter.
     pub fn unparsed(&mut self) -> Option<InputEvent> {
         let (Cut::Delimiter(delimiter), None) = (self.cut, self.skipped) else { return None };
-        let (mut end, mut from, mut count) = (self.start, self.searched.max(self.start), 0);
+
+        let mut end = self.start;
+        let mut from = self.searched.max(self.start);
+        let mut count = 0;
         while let Some(at) = find(&self.buffer[from..], delimiter)
             && !self.recipe.skips(&self.buffer[end..from + at])
             && self.json.has_only_lines()
@@ -158,6 +164,7 @@ impl<'a> Splitter<'a> {
         if count == 0 {
             return None;
         }
+
         let first = self.origin(self.number + 1);
         self.number += count;
         Some(InputEvent::Unparsed { first, last: self.number, raw: self.advance(end - self.start) })
@@ -238,10 +245,12 @@ impl<'a> Splitter<'a> {
         let end = find(rest, delimiter).map(|at| at + delimiter.len()).or(is_all.then_some(rest.len()));
         // The last bytes may be the beginning of the delimiter.
         let dropped = end.unwrap_or(rest.len().saturating_sub(delimiter.len() - 1));
+
         let raw = self.advance(dropped);
         self.skipped_raw.extend_from_slice(&raw);
         self.skipped = end.is_none().then_some(skipped + dropped);
         end?;
+
         self.number += 1;
         let raw = std::mem::take(&mut self.skipped_raw).into();
         Some(self.input(Err(BadInput::TooLong(**self.limit)), None, raw))
@@ -255,7 +264,9 @@ impl<'a> Splitter<'a> {
         {
             return JsonPart::Incomplete;
         }
-        let (start, from) = (self.start, self.searched.max(self.start));
+
+        let start = self.start;
+        let from = self.searched.max(self.start);
         let line_length = || find(&self.buffer[from..], b"\n").map(|at| from + at - start);
         let part = self.json.next(&self.buffer[start..], is_all, line_length);
         self.is_in_json = part == JsonPart::Incomplete;
@@ -292,6 +303,7 @@ impl<'a> Splitter<'a> {
             self.copies.split().freeze()
         };
         let mut record = |line: &[u8]| (!self.recipe.skips(line)).then(|| self.recipe.record(copy(line)));
+
         Some(match self.cut {
             Cut::Delimiter(delimiter) => {
                 let from = self.searched.max(self.start);
@@ -299,7 +311,8 @@ impl<'a> Splitter<'a> {
                     Some(at) => {
                         let end = from + at;
                         let line = &self.buffer[self.start..end];
-                        let line = line.strip_suffix(b"\r").filter(|_| self.has_returns).unwrap_or(line);
+                        let line =
+                            if self.has_returns { line.strip_suffix(b"\r").unwrap_or(line) } else { line };
                         (record(line), end + delimiter.len() - self.start)
                     }
                     // A single line that contains CR has the line ends of an old Mac.
