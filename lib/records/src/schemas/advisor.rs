@@ -48,17 +48,18 @@ impl SchemaAdvisor {
         self.registry.as_ref()?;
         [(RecordField::Value, &record.value), (RecordField::Key, &record.key)].into_iter().find_map(
             |(field, data)| {
-                let data = data.as_deref().filter(|_| marks[field].is_none())?;
-                let is_at_risk = match self.is_plain[field] {
-                    true => {
-                        !self.checked[field].contains(&record.topic) && !has_schema_id(record, field, data)
-                    }
-                    false => {
-                        field == RecordField::Key
-                            && self.has_latest_key_schema
-                            && record.value.is_none()
-                            && !self.checked.key.contains(&record.topic)
-                    }
+                let data = data.as_deref()?;
+                if marks[field].is_some() {
+                    return None;
+                }
+
+                let is_at_risk = if self.is_plain[field] {
+                    !self.checked[field].contains(&record.topic) && !has_schema_id(record, field, data)
+                } else {
+                    field == RecordField::Key
+                        && self.has_latest_key_schema
+                        && record.value.is_none()
+                        && !self.checked.key.contains(&record.topic)
                 };
                 is_at_risk.then_some(field)
             },
@@ -67,8 +68,10 @@ impl SchemaAdvisor {
 
     /// Asks the registry about a field of a topic.
     pub async fn check(&mut self, topic: &Arc<str>, field: RecordField) -> Option<SchemaWarning> {
-        let (registry, subject) = (self.registry.as_ref()?, field.subject(topic));
+        let registry = self.registry.as_ref()?;
+        let subject = field.subject(topic);
         self.checked[field].insert(Arc::clone(topic));
+
         let warning = if self.is_plain[field] {
             let exists = registry.has_subject(&subject).await;
             exists.map(|exists| exists.then_some(SchemaWarning::NotEncoded(field, subject)))
@@ -78,6 +81,7 @@ impl SchemaAdvisor {
                 (versions.len() > 1).then_some(SchemaWarning::KeyVersions { subject, versions })
             })
         };
+
         if warning.as_ref().is_err_and(kr_registry::Error::is_unavailable) {
             self.registry = None;
         }

@@ -124,6 +124,7 @@ impl RecordDecoder {
         let (None, Some(registry)) = (&self.options.fixed.key, &self.options.registry) else {
             return Ok(self.options.fixed.key.is_some());
         };
+
         match registry.version(&RecordField::Key.subject(topic), Version::Latest).await {
             Err(error) if error.is_unavailable() => {
                 self.outage = Some((error.clone(), Instant::now()));
@@ -237,6 +238,7 @@ impl RecordDecoder {
         if is_internal(record) {
             return Ok(Outcome::Stored);
         }
+
         let expects_schema = self.options.expects_schemas && field == RecordField::Value;
         let reason = match frame {
             Ok(frame) => match self.with_id(&frame, record.topic, field) {
@@ -250,6 +252,7 @@ impl RecordDecoder {
             Err(FrameError::IdZero) if !expects_schema && data.len() <= 8 => return Ok(Outcome::Stored),
             Err(error) => error.to_string(),
         };
+
         let is_plain_key = field == RecordField::Key
             && BINARY_KEY_BYTES.contains(&data.len())
             && last_header(record, field.header()).is_none();
@@ -257,7 +260,8 @@ impl RecordDecoder {
     }
 
     fn with_id(&mut self, frame: &Frame<'_>, topic: &str, field: RecordField) -> Result<Outcome, String> {
-        let (id, style) = (frame.id, self.options.style);
+        let id = frame.id;
+        let style = self.options.style;
         let loaded = self.schemas.get(&(field, id)).and_then(|topics| topics.get(topic));
         match loaded.map(Result::as_ref).or_else(|| self.options.known.get(&id).map(Ok)) {
             Some(Ok(schema)) => {

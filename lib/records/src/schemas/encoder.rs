@@ -304,7 +304,9 @@ impl RecordEncoder {
         if let Some(known) = self.by_topic[field].get(topic) {
             return Ok(known.clone());
         }
-        let (subject, registry) = (field.subject(topic), self.options.registry.as_ref());
+
+        let subject = field.subject(topic);
+        let registry = self.options.registry.as_ref();
         let named = match &self.options.rules[field].schema {
             SchemaChoice::OfLine | SchemaChoice::Number(_) => None,
             SchemaChoice::Registered(named) => Some(named.clone()),
@@ -315,17 +317,16 @@ impl RecordEncoder {
                     found => Some(found?),
                 }
             }
-            SchemaChoice::File(file) => {
-                Some(match registry.filter(|_| self.options.place != Some(IdPlace::Nowhere)) {
-                    Some(registry) => {
-                        let version = registry.find(&subject, &file.schema).await?;
-                        let version = version.ok_or(EncodeError::NotRegistered(field, subject))?;
-                        NamedSchema::of_version(registry, &version).await?
-                    }
-                    None => NamedSchema { schema: Arc::clone(&file.schema), id: None, guid: None },
-                })
-            }
+            SchemaChoice::File(file) => Some(match registry {
+                Some(registry) if self.options.place != Some(IdPlace::Nowhere) => {
+                    let version = registry.find(&subject, &file.schema).await?;
+                    let version = version.ok_or(EncodeError::NotRegistered(field, subject))?;
+                    NamedSchema::of_version(registry, &version).await?
+                }
+                _ => NamedSchema { schema: Arc::clone(&file.schema), id: None, guid: None },
+            }),
         };
+
         self.by_topic[field].insert(Arc::clone(topic), named.clone());
         Ok(named)
     }

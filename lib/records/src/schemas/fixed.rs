@@ -62,8 +62,15 @@ pub(super) struct FixedDecoder {
 
 impl FixedDecoder {
     pub(super) fn new(fixed: FixedSchema) -> Self {
-        let (relations, expected_id) = (BTreeMap::new(), fixed.id);
-        Self { fixed, relations, unknown_ids: 0, is_unframed: false, expected_id, doubtful_id: None }
+        let expected_id = fixed.id;
+        Self {
+            fixed,
+            relations: BTreeMap::new(),
+            unknown_ids: 0,
+            is_unframed: false,
+            expected_id,
+            doubtful_id: None,
+        }
     }
 
     fn relation(&self, topic: &str, id: SchemaId) -> Option<&Relation> {
@@ -158,6 +165,7 @@ impl FixedDecoder {
             Err(other) => attempt(None)
                 .map_err(|error| DataError { reason: format!("{}; {other}", error.reason), ..error }),
         };
+
         if let Ok(Outcome::Json { id, .. }) = outcome {
             let is_doubtful = match relation {
                 Some(Relation::Same | Relation::Version(..)) => false,
@@ -168,8 +176,11 @@ impl FixedDecoder {
                         && self.expected_id.is_some_and(|expected| Some(expected) != id)
                 }
             };
-            self.doubtful_id = self.doubtful_id.or(id.filter(|_| is_doubtful));
-            (self.is_unframed, self.expected_id) = (id.is_none(), self.expected_id.or(id));
+            if is_doubtful {
+                self.doubtful_id = self.doubtful_id.or(id);
+            }
+            self.is_unframed = id.is_none();
+            self.expected_id = self.expected_id.or(id);
         }
         outcome.map_err(|error| format!("the data does not match the schema: {error}"))
     }
