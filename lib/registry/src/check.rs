@@ -40,7 +40,7 @@ impl Registry {
         level: Option<Level>,
     ) -> Result<SubjectCheck, Error> {
         let mut versions = self.versions(subject, Deleted::Hidden).await?;
-        let source = source.filter(|_| level.is_none() && !versions.is_empty());
+        let registry_can_check = level.is_none() && !versions.is_empty();
         let level = match level {
             Some(level) => level,
             None => self.level(subject).await?,
@@ -48,20 +48,24 @@ impl Registry {
         if !level.is_transitive() {
             versions.drain(..versions.len().saturating_sub(1));
         }
+
         let mut earlier = Vec::new();
-        for number in versions.iter().copied().filter(|_| level != Level::None) {
-            let version = self.version(subject, Version::Number(number)).await?;
-            earlier.push((number, self.parse(&version.source).await?));
+        if level != Level::None {
+            for &number in &versions {
+                let version = self.version(subject, Version::Number(number)).await?;
+                earlier.push((number, self.parse(&version.source).await?));
+            }
         }
         let earlier: Vec<(i32, &Schema)> =
             earlier.iter().map(|(number, schema)| (*number, &**schema)).collect();
+
         let verdict = match source {
-            Some(source) => match self.verdict(subject, source, &versions).await {
+            Some(source) if registry_can_check => match self.verdict(subject, source, &versions).await {
                 Err(error) if error.is_unavailable() => return Err(error),
                 // Old servers lack the call, and some users may not make it.
                 outcome => outcome.ok(),
             },
-            None => None,
+            _ => None,
         };
         Ok(SubjectCheck { level, conflicts: level.check(schema, &earlier), versions, verdict })
     }

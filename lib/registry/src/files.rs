@@ -117,9 +117,11 @@ impl Loader<'_> {
             let schema = Schema::from_descriptor_set(&bytes).map_err(invalid)?;
             return Ok(LocalSchema { text: schema.text(), schema: Arc::new(schema), imports: Vec::new() });
         }
+
         let text = kr_text::file::decode(bytes).map_err(|error| unreadable(path)(error.into()))?;
         let format = self.format.unwrap_or_else(|| format_of(path, &text));
-        let (mut imports, mut files) = (self.known.to_vec(), vec![path.to_owned()]);
+        let mut imports = self.known.to_vec();
+        let mut files = vec![path.to_owned()];
         // Each round adds an import, and the parser limits their number.
         loop {
             let name = match Schema::parse(format, &text, &imports) {
@@ -133,12 +135,14 @@ impl Loader<'_> {
                 Err(SchemaError::MissingImport(name)) => name,
                 Err(error) => return Err(invalid(error)),
             };
+
             let found = match format {
                 _ if imports.iter().any(|import| import.name == name) => None,
                 Format::Avro => self.find_type(&name, path)?,
                 Format::Protobuf | Format::Json => self.find_path(&name, &files),
             };
             let Some(file) = found else { return Err(invalid(SchemaError::MissingImport(name))) };
+
             let is_of_project = format == Format::Protobuf && is_proto_import(&name, &file);
             if !is_of_project && !self.may_import(&file, path) {
                 return Err(FileError::NotOffered { name, path: file.canonicalize().unwrap_or(file) });
@@ -167,8 +171,10 @@ impl Loader<'_> {
         let beside =
             files.iter().filter_map(|file| Some(std::path::absolute(file).ok()?.parent()?.to_owned()));
         let beside: Vec<PathBuf> = beside.collect();
+
         // Paths with directories usually start at the root of a project, which is above the file.
-        let above = beside.first()?.ancestors().filter(|_| relative.contains('/'));
+        let ancestors = beside.first()?.ancestors();
+        let above = if relative.contains('/') { ancestors.collect() } else { Vec::new() };
         let directories = self.includes.iter().chain(&beside).map(PathBuf::as_path).chain(above);
         directories.map(|directory| directory.join(relative)).find(|file| file.is_file())
     }
@@ -265,13 +271,16 @@ fn extension(path: &Path) -> String {
 
 /// Returns the `.avsc` files of a directory. Links to directories are not followed.
 fn avro_files(directory: &Path, is_recursive: bool) -> Result<Vec<PathBuf>, FileError> {
-    let (mut files, mut directories, mut examined) = (Vec::new(), vec![directory.to_owned()], 0);
+    let mut files = Vec::new();
+    let mut directories = vec![directory.to_owned()];
+    let mut examined = 0;
     while let Some(directory) = directories.pop() {
         for entry in directory.read_dir().map_err(unreadable(&directory))?.flatten() {
             examined += 1;
             if examined > MAX_DIRECTORY_ENTRIES {
                 return Ok(files);
             }
+
             let path = entry.path();
             if is_recursive && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 directories.push(path);

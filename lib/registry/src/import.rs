@@ -22,12 +22,13 @@ impl Registry {
 
     /// Sets the mode of a subject, even if it has versions. `None` removes it.
     pub async fn set_mode(&self, subject: &str, mode: Option<&str>) -> Result<(), Error> {
-        let (path, action) =
-            (format!("/mode/{}", segment(subject)), format!("change the mode of \"{subject}\""));
+        let path = format!("/mode/{}", segment(subject));
+        let action = format!("change the mode of \"{subject}\"");
         if mode.is_none() && found(self.call::<IgnoredAny>(Call::delete(path.clone()), &action).await).is_ok()
         {
             return Ok(());
         }
+
         // Older servers cannot remove a mode.
         let call = Call::with_body(
             Method::PUT,

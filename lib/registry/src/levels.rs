@@ -48,17 +48,20 @@ impl Registry {
     pub async fn own_level(&self, subject: Option<&str>) -> Result<Option<Level>, Error> {
         let reported = self.reported_level(subject, "").await?;
         let (Some(name), Some(level)) = (subject, reported) else { return Ok(reported) };
+
         if self.is_apicurio() {
             match self.has_compatibility_rule(name).await {
-                Ok(has_rule) => return Ok(reported.filter(|_| has_rule)),
+                Ok(has_rule) => return Ok(has_rule.then_some(level)),
                 Err(error) if error.is_temporary() => return Err(error),
                 // Mistaking a missing level for NONE would switch the checks off.
                 Err(_) if level == Level::None => return Ok(None),
                 Err(_) => {}
             }
         }
+
         let inherited = self.reported_level(subject, INHERITED).await?;
-        Ok(reported.filter(|_| inherited.is_none_or(|inherited| inherited == level)))
+        let is_own = inherited.is_none_or(|inherited| inherited == level);
+        Ok(is_own.then_some(level))
     }
 
     /// Returns the level that applies to a subject without one of its own.

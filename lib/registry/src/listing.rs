@@ -27,10 +27,14 @@ impl Registry {
         paged_from: usize,
         action: &str,
     ) -> Result<Listing<T>, Error> {
-        let (transport, separator) = (self.transport(), if path.contains('?') { '&' } else { '?' });
+        let transport = self.transport();
+        let separator = if path.contains('?') { '&' } else { '?' };
         let limit = transport.time_limit();
         let first: Vec<T> = transport.call(Call::get(path.to_owned()), action, limit).await?;
-        let (mut offset, mut items, mut may_be_cut) = (first.len(), BTreeSet::from_iter(first), false);
+
+        let mut offset = first.len();
+        let mut items = BTreeSet::from_iter(first);
+        let mut may_be_cut = false;
         while offset >= paged_from {
             let call = Call::get(format!("{path}{separator}offset={offset}"));
             let page: Vec<T> = match transport.call(call, action, limit).await {
@@ -41,7 +45,9 @@ impl Registry {
                 }
                 Ok(page) => page,
             };
-            let (known, length) = (items.len(), page.len());
+
+            let known = items.len();
+            let length = page.len();
             items.extend(page);
             // A server without pages repeats its answer.
             if items.len() == known {

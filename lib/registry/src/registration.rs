@@ -54,14 +54,14 @@ impl Registration {
         normalize: bool,
     ) -> Result<Self, Error> {
         let mut parts = ordered_imports(local, &given.imports, subject)?;
-        let (schema, text) = (Arc::clone(&local.schema), local.text.clone());
         parts.push(SchemaPart {
             subject: subject.to_owned(),
-            schema,
+            schema: Arc::clone(&local.schema),
             version: None,
             name: String::new(),
-            text,
+            text: local.text.clone(),
         });
+
         let mut registration = Self { parts, given: given.references.clone(), normalize };
         for index in 0..registration.parts.len() {
             if let Some(source) = registration.source(index) {
@@ -79,7 +79,8 @@ impl Registration {
 
     /// Returns a file as the registry gets it, or `None` while one of its imports is not registered.
     pub fn source(&self, index: usize) -> Option<SchemaSource> {
-        let (part, mut references) = (&self.parts[index], Vec::new());
+        let part = &self.parts[index];
+        let mut references = Vec::new();
         let mut needs_all_given = index + 1 == self.parts.len();
         for name in part.schema.direct_imports() {
             let local = self.parts[..index].iter().find(|import| import.name == name);
@@ -96,6 +97,7 @@ impl Registration {
                 (None, None) => needs_all_given = true,
             }
         }
+
         let others = self.given.iter().filter(|given| needs_all_given && !references.contains(given));
         references.extend(others.cloned().collect::<Vec<_>>());
         Some(SchemaSource::new(part.schema.format(), references, part.text.clone()))
@@ -133,6 +135,7 @@ fn ordered_imports(local: &LocalSchema, known: &[Import], parent: &str) -> Resul
             error.with_hint("register the .proto file instead, or name a registered schema with --reference")
         );
     }
+
     let mut waiting = BTreeMap::new();
     for Import { name, text } in &local.imports {
         let others: Vec<Import> =
@@ -151,6 +154,7 @@ fn ordered_imports(local: &LocalSchema, known: &[Import], parent: &str) -> Resul
             },
         );
     }
+
     let mut ordered = Vec::new();
     while let Some(first) = waiting.keys().next().copied() {
         let is_ready =

@@ -66,17 +66,20 @@ impl Registry {
     /// Returns the schema with an id. A number is unique only within a context, so the registry needs the subject of the
     /// data, if that is known. After a failure of the whole registry, other ids fail at once for a while.
     pub async fn schema(&self, id: SchemaId, subject: Option<&str>) -> Result<Arc<Schema>, Error> {
-        let subject = subject.filter(|_| matches!(id, SchemaId::Number(_)));
+        let subject = if matches!(id, SchemaId::Number(_)) { subject } else { None };
         let key = (id, subject.map(str::to_owned));
         let cached = || self.cache().schema(&key, Instant::now());
         if let Some(known) = cached() {
             return known;
         }
+
         let _turn = self.0.loading.lock().await;
         if let Some(known) = cached() {
             return known;
         }
-        let (started, limit) = (Instant::now(), self.transport().time_limit());
+
+        let started = Instant::now();
+        let limit = self.transport().time_limit();
         let loaded = async {
             let source = match self.source_within(id, subject, limit).await {
                 // The topic may use other subjects, which are the only ones that the user may read.
@@ -87,6 +90,7 @@ impl Registry {
             };
             self.parse_within(&source, &format!("schema {id}"), limit).await
         };
+
         match loaded.await {
             Ok((schema, text_bytes)) => {
                 self.cache().add_schema(key, Arc::clone(&schema), text_bytes);
@@ -112,10 +116,14 @@ impl Registry {
     ) -> Result<SchemaSource, Error> {
         let kind = if matches!(id, SchemaId::Number(_)) { "ids" } else { "guids" };
         let query = subject.map(|subject| format!("?subject={}", segment(subject))).unwrap_or_default();
-        let (call, action) = (Call::get(format!("/schemas/{kind}/{id}{query}")), format!("get schema {id}"));
-        self.transport().call(call, &action, limit).await.map_err(|error| match error.is_not_found() {
-            true => Error::new(error.kind(), format!("the schema registry has no schema {id}")),
-            false => error,
+        let call = Call::get(format!("/schemas/{kind}/{id}{query}"));
+        let action = format!("get schema {id}");
+        self.transport().call(call, &action, limit).await.map_err(|error| {
+            if error.is_not_found() {
+                Error::new(error.kind(), format!("the schema registry has no schema {id}"))
+            } else {
+                error
+            }
         })
     }
 

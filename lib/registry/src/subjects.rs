@@ -74,8 +74,8 @@ impl Registry {
     /// Returns true if a subject exists. It makes one short attempt per server, for commands that also work without a registry.
     pub async fn has_subject(&self, subject: &str) -> Result<bool, Error> {
         let call = Call::get(format!("/subjects/{}/versions/latest", segment(subject))).once();
-        let (action, limit) =
-            (format!("get \"{subject}\""), self.transport().time_limit_within(ADVICE_TIMEOUT));
+        let action = format!("get \"{subject}\"");
+        let limit = self.transport().time_limit_within(ADVICE_TIMEOUT);
         Ok(found(self.transport().call::<SubjectVersion>(call, &action, limit).await)?.is_some())
     }
 
