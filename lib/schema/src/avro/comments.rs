@@ -2,8 +2,10 @@
 
 /// Returns JSON with blanks in place of its `//` and `/* */` comments, so that errors keep their line and column.
 pub fn without_comments(json: &str) -> String {
-    let (mut plain, mut rest) = (String::with_capacity(json.len()), json);
-    let (mut in_string, mut is_escaped) = (false, false);
+    let mut plain = String::with_capacity(json.len());
+    let mut rest = json;
+    let mut in_string = false;
+    let mut is_escaped = false;
     while let Some(c) = rest.chars().next() {
         let comment = match rest.as_bytes() {
             _ if in_string => None,
@@ -19,6 +21,7 @@ pub fn without_comments(json: &str) -> String {
             }
             None => plain.push(c),
         }
+
         in_string ^= c == '"' && !is_escaped;
         is_escaped = c == '\\' && !is_escaped;
         rest = &rest[comment.unwrap_or(c.len_utf8())..];

@@ -103,8 +103,9 @@ fn conditions<'a>(pair: Pair, reader: &'a Type, writer: &'a Type) -> Vec<Conditi
         _ if reader.keyword() == writer.keyword() => Vec::new(),
         _ => return vec![Condition::Broken(Fault::Type)],
     };
-    if let Some((_, written)) =
-        reader.name().zip(writer.name()).filter(|(reader, writer)| !names_match(reader, writer))
+
+    if let (Some(expected), Some(written)) = (reader.name(), writer.name())
+        && !names_match(expected, written)
     {
         conditions.insert(0, Condition::Broken(Fault::Name(written)));
     }
@@ -160,8 +161,11 @@ impl Comparison<'_> {
             self.fatal.get_or_insert_with(|| "the schemas are too complex to compare".to_owned());
             return false;
         }
-        let (reader, writer) = (&self.reader[pair.reader], &self.writer[pair.writer]);
+
+        let reader = &self.reader[pair.reader];
+        let writer = &self.writer[pair.writer];
         self.members += member_count(reader) + member_count(writer);
+
         self.verdicts.insert(pair, true);
         let mut verdict = true;
         for condition in conditions(pair, reader, writer) {
@@ -178,6 +182,7 @@ impl Comparison<'_> {
                 Condition::Broken(_) => false,
             };
         }
+
         self.verdicts.insert(pair, verdict);
         verdict
     }
@@ -193,7 +198,9 @@ impl Comparison<'_> {
         if found.len() >= MAX_INCOMPATIBILITIES || !explained.insert(pair) {
             return;
         }
-        let (reader, writer) = (&self.reader[pair.reader], &self.writer[pair.writer]);
+
+        let reader = &self.reader[pair.reader];
+        let writer = &self.writer[pair.writer];
         let field = |name: &str| if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
         for condition in conditions(pair, reader, writer) {
             match condition {

@@ -22,11 +22,13 @@ pub(super) fn decode(
     style: JsonStyle,
     out: &mut Vec<u8>,
 ) -> Result<(), DataError> {
-    let (is_readable, out_limit) = (style == JsonStyle::Readable, out.len() + MAX_JSON_BYTES);
+    let is_readable = style == JsonStyle::Readable;
+    let out_limit = out.len() + MAX_JSON_BYTES;
     let mut decoder = Decoder { types, rest: data, out, is_readable, out_limit, empty_items: 0 };
     if types.is_raw_bytes() {
         return decoder.binary(data, Binary::Plain);
     }
+
     decoder.value(types.root, 0)?;
     match decoder.rest.len() {
         0 => Ok(()),
@@ -204,6 +206,7 @@ impl Decoder<'_> {
     ) -> Result<(), DataError> {
         self.check_limits(depth)?;
         self.out.push(open);
+
         let mut index = 0;
         loop {
             let count = read_long(&mut self.rest)?;
@@ -213,6 +216,7 @@ impl Decoder<'_> {
             if count < 0 {
                 read_long(&mut self.rest)?;
             }
+
             for _ in 0..count.unsigned_abs() {
                 if index > 0 {
                     self.out.push(b',');
@@ -220,6 +224,7 @@ impl Decoder<'_> {
                 let before = self.rest.len();
                 item(self, index)?;
                 index += 1;
+
                 self.empty_items += usize::from(self.rest.len() == before);
                 if self.empty_items > MAX_EMPTY_ITEMS {
                     return Err(DataError::new(format!(
@@ -229,6 +234,7 @@ impl Decoder<'_> {
                 self.check_limits(depth)?;
             }
         }
+
         self.out.push(close);
         Ok(())
     }
@@ -238,15 +244,18 @@ impl Decoder<'_> {
         let wrapping =
             if self.is_readable || matches!(member, Type::Null) { branch.wrapping } else { Wrapping::Always };
         if wrapping != Wrapping::Always {
-            let (rest, start) = (self.rest, self.out.len());
+            let rest = self.rest;
+            let start = self.out.len();
             self.value(branch.type_id, depth)?;
             let is_float = matches!(member, Type::Float | Type::Double);
-            if wrapping == Wrapping::Never || is_float != (self.out[start] == b'"') {
+            let is_quoted = || self.out[start] == b'"';
+            if wrapping == Wrapping::Never || is_float != is_quoted() {
                 return Ok(());
             }
             self.rest = rest;
             self.out.truncate(start);
         }
+
         self.out.push(b'{');
         self.out.extend_from_slice(branch.key.as_bytes());
         self.value(branch.type_id, depth)?;

@@ -160,6 +160,7 @@ impl Writer<'_> {
         if depth > MAX_DEPTH {
             return invalid(format!("the schema has more than {MAX_DEPTH} levels of nesting"));
         }
+
         let json = match json {
             Value::String(name) if PRIMITIVES.contains(&name.as_str()) => return Ok(json.clone()),
             Value::String(name) => return self.reference(name, enclosing, depth),
@@ -173,12 +174,14 @@ impl Writer<'_> {
                 ));
             }
         };
+
         if let Some(name) = defined_name(json, enclosing)? {
             return self.named(&name, enclosing, depth);
         }
         let Some(keyword) = text(json, "type") else {
             return invalid("an object that defines a type needs \"type\" with a string, such as \"record\"");
         };
+
         let mut out = Object::from_iter([("type".to_owned(), keyword.into())]);
         match keyword {
             "array" | "map" => {
@@ -191,13 +194,15 @@ impl Writer<'_> {
             _ if PRIMITIVES.contains(&keyword) => {}
             name => return self.reference(name, enclosing, depth),
         }
+
         self.attributes(json, &TYPE_KEYS, &mut out);
         Ok(if out.len() == 1 { keyword.into() } else { out.into() })
     }
 
     /// Writes a use of a name. As in Java, it may also mean a type without a namespace.
     fn reference(&mut self, name: &str, enclosing: &str, depth: usize) -> Result<Value, SchemaError> {
-        let (full_name, definitions) = (qualified(name, enclosing), &self.documents.definitions);
+        let full_name = qualified(name, enclosing);
+        let definitions = &self.documents.definitions;
         let is_global = !definitions.contains_key(&full_name) && definitions.contains_key(name);
         match name {
             _ if is_global => self.named(name, enclosing, depth),
@@ -215,14 +220,17 @@ impl Writer<'_> {
         let Some((name, definition)) = self.documents.definitions.get_key_value(name) else {
             return Err(SchemaError::MissingImport(name.to_owned()));
         };
-        let (json, namespace, is_complete) =
-            (definition.json, namespace_of(name), self.form == Form::Complete);
-        let import = definition.import.filter(|_| !is_complete);
+        let json = definition.json;
+        let namespace = namespace_of(name);
+        let is_complete = self.form == Form::Complete;
+
+        let import = if is_complete { None } else { definition.import };
         self.used_imports.extend(import);
         let absolute = || Value::from(if namespace.is_empty() { format!(".{name}") } else { name.clone() });
         if import.is_some() || !self.defined.insert(name) {
             return Ok(if is_complete { absolute() } else { relative(name, enclosing).into() });
         }
+
         let keyword = text(json, "type").unwrap_or_default();
         let mut out = Object::new();
         out.insert(
@@ -235,6 +243,7 @@ impl Writer<'_> {
             out.insert("namespace".to_owned(), namespace.into());
         }
         out.extend(text(json, "doc").map(|doc| ("doc".to_owned(), doc.into())));
+
         let copy = |key: &str| {
             json.get(key).filter(|value| !value.is_null()).map(|value| (key.to_owned(), value.clone()))
         };
@@ -247,6 +256,7 @@ impl Writer<'_> {
             }
             _ => return invalid(format!("the record {name} has no array \"fields\"")),
         }
+
         self.attributes(json, &TYPE_KEYS, &mut out);
         let aliases = aliases_of(json)?.into_iter().map(|alias| qualified(alias, namespace));
         let written =

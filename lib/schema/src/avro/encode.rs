@@ -209,7 +209,8 @@ impl Encoder<'_> {
                 decimal::unscaled_bytes(number, precision, scale)
             }
             Binary::BigDecimal => {
-                let (Decimal { unscaled, scale }, mut bytes) = (Decimal::parse(number)?, Vec::new());
+                let Decimal { unscaled, scale } = Decimal::parse(number)?;
+                let mut bytes = Vec::new();
                 write_bytes(&unscaled, &mut bytes);
                 write_long(scale.into(), &mut bytes);
                 Ok(bytes)
@@ -265,11 +266,14 @@ impl Encoder<'_> {
     }
 
     fn record(&mut self, record: &Record, json: Json<'_>, depth: usize) -> Result<(), DataError> {
-        let (mut few, mut many) = ([None; 16], Vec::new());
+        // Only records with many fields need an allocation.
+        let mut few = [None; 16];
+        let mut many = Vec::new();
         let values = few.get_mut(..record.fields.len()).unwrap_or_else(|| {
             many.resize(record.fields.len(), None);
             &mut many
         });
+
         let mut members = json.members()?;
         // Most input has the order of the schema.
         for (field, value) in record.fields.iter().zip(&mut *values) {
@@ -288,6 +292,7 @@ impl Encoder<'_> {
             };
             return Err(error.in_field(&key));
         }
+
         for (field, value) in record.fields.iter().zip(values) {
             match (*value, &field.default) {
                 (Some(value), _) => self.value(field.type_id, value, depth),
@@ -316,10 +321,14 @@ impl Encoder<'_> {
         }
         let mut parts = json.members().ok()?;
         let (Some(Ok((label, inner))), None) = (parts.next(), parts.next()) else { return None };
+
         let members = || branches.iter().map(|branch| &self.types[branch.type_id]).enumerate();
         let mut by_short_name =
             members().filter(|(_, member)| member.name().is_some_and(|name| name.short() == label));
-        let only = by_short_name.next().filter(|_| by_short_name.next().is_none());
+        let only = match (by_short_name.next(), by_short_name.next()) {
+            (Some(only), None) => Some(only),
+            _ => None,
+        };
         members().find(|(_, member)| member.label() == label).or(only).map(|(position, _)| (position, inner))
     }
 
@@ -355,6 +364,7 @@ impl Encoder<'_> {
         self.spend(branches.len())?;
         let types = self.types;
         let member = |position: usize| &types[branches[position].type_id];
+
         // Most unions only make a type optional, so that there is nothing to choose.
         let mut possible =
             (0..branches.len()).filter(|position| rank(member(*position), json.kind()).is_some());
@@ -363,22 +373,26 @@ impl Encoder<'_> {
         {
             return self.branch(branches, (position, json), depth);
         }
+
         let is_plain = |part: Json<'_>| part.0.len() == json.0.len();
         let is_plain_record = |(position, part): (usize, Json<'_>)| {
             is_plain(part) && matches!(member(position), Type::Record(_))
         };
-        let (mut candidates, mut errors) = (self.candidates(branches, json).into_iter(), Vec::new());
+        let mut candidates = self.candidates(branches, json).into_iter();
+        let mut errors = Vec::new();
         while let Some(candidate) = candidates.next() {
             if let Err(error) = self.branch(branches, candidate, depth) {
                 self.spend(WORK_PER_ERROR)?;
                 errors.push((candidate, error));
                 continue;
             }
+
             // Two kinds of events may have the same fields, and the wrong kind would be another message.
             if is_plain_record(candidate) && self.spelling != Spelling::Default {
                 let mut others = candidates.filter(|other| is_plain_record(*other));
                 if let Some((other, _)) = others.find(|other| self.branch(branches, *other, depth).is_ok()) {
-                    let (one, other) = (member(candidate.0).label(), member(other).label());
+                    let one = member(candidate.0).label();
+                    let other = member(other).label();
                     return Err(DataError::new(format!(
                         "the value fits {one} and {other}: write it as {{\"{one}\": ...}}"
                     )));
@@ -386,6 +400,7 @@ impl Encoder<'_> {
             }
             return Ok(());
         }
+
         let wrapped = errors.iter().position(|((_, part), _)| !is_plain(*part));
         let labels = shortened(
             &Vec::from_iter((0..branches.len()).map(|position| member(position).label())).join(", "),
