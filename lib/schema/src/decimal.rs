@@ -12,7 +12,9 @@ pub(crate) fn write(unscaled: &[u8], scale: i32, out: &mut Vec<u8>) -> Result<()
     if unscaled.len() * 2 > MAX_DECIMAL_DIGITS || places > MAX_DECIMAL_DIGITS {
         return Err(DataError::new(format!("the decimal has more than {MAX_DECIMAL_DIGITS} digits")));
     }
-    let (mut buffer, large);
+
+    let mut buffer;
+    let large;
     let digits = if unscaled.len() <= size_of::<i128>() {
         let sign = if unscaled.first().is_some_and(|byte| *byte >= 0x80) { -1 } else { 0 };
         buffer = itoa::Buffer::new();
@@ -21,6 +23,7 @@ pub(crate) fn write(unscaled: &[u8], scale: i32, out: &mut Vec<u8>) -> Result<()
         large = BigInt::from_signed_bytes_be(unscaled).to_string();
         &large
     };
+
     let (sign, digits) = digits.as_bytes().split_at(usize::from(digits.starts_with('-')));
     out.extend_from_slice(sign);
     if scale > 0 {
@@ -94,7 +97,8 @@ pub(crate) fn is_multiple(number: &str, unit: &str) -> bool {
 /// Parses the usual numbers, which have no exponent and fit 64 bits. This is many times faster than [`parse`].
 fn parse_short(text: &str) -> Option<(i64, i32)> {
     let digits = text.strip_prefix('-').unwrap_or(text);
-    let (mut unscaled, mut scale) = (0_i64, None);
+    let mut unscaled = 0_i64;
+    let mut scale = None;
     for byte in digits.bytes() {
         match (byte, scale) {
             (b'0'..=b'9', _) => {
@@ -105,8 +109,10 @@ fn parse_short(text: &str) -> Option<(i64, i32)> {
             _ => return None,
         }
     }
+
     let is_usual = digits.len() <= 40 && digits.starts_with(|c: char| c.is_ascii_digit());
-    is_usual.then_some((if digits.len() < text.len() { -unscaled } else { unscaled }, scale.unwrap_or(0)))
+    let is_negative = digits.len() < text.len();
+    is_usual.then_some((if is_negative { -unscaled } else { unscaled }, scale.unwrap_or(0)))
 }
 
 fn short_bytes(number: i64) -> Vec<u8> {

@@ -119,10 +119,12 @@ impl<'a> Iterator for Items<'a> {
 
     #[inline]
     fn next(&mut self) -> Option<Json<'a>> {
-        let (bytes, mut start) = (self.text.as_bytes(), self.position);
+        let bytes = self.text.as_bytes();
+        let mut start = self.position;
         while matches!(bytes[start], b',' | b':' | ..=b' ') {
             start += 1;
         }
+
         self.position = match bytes[start] {
             b']' | b'}' => return None,
             b'"' => end_of_string(bytes, start),
@@ -154,7 +156,8 @@ impl<'a> Iterator for Members<'a> {
 
     #[inline]
     fn next(&mut self) -> Option<Self::Item> {
-        let (key, value) = (self.0.next()?, self.0.next()?);
+        let key = self.0.next()?;
+        let value = self.0.next()?;
         Some(key.string("a key").map(|key| (key, value)))
     }
 }
@@ -191,7 +194,8 @@ fn plain_bytes(word: u64) -> usize {
 }
 
 fn end_of_container(bytes: &[u8], start: usize) -> usize {
-    let (mut position, mut depth) = (start + 1, 1_usize);
+    let mut position = start + 1;
+    let mut depth = 1_usize;
     while depth > 0 {
         match bytes[position] {
             b'"' => position = end_of_string(bytes, position) - 1,

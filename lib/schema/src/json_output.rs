@@ -81,7 +81,8 @@ pub(crate) fn write_float<F: Copy + Into<f64> + Serialize>(number: F, out: &mut 
 
 /// Appends a value without the white space between its tokens.
 pub(crate) fn write_compact(value: Json<'_>, out: &mut Vec<u8>) {
-    let (mut in_string, mut is_escaped) = (false, false);
+    let mut in_string = false;
+    let mut is_escaped = false;
     for byte in value.0.bytes() {
         if in_string || !byte.is_ascii_whitespace() {
             out.push(byte);

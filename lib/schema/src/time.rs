@@ -58,6 +58,7 @@ fn write_parts(temporal: Temporal, days: i64, time: Option<(i64, i64)>, out: &mu
         return false;
     }
     let Ok(date) = EPOCH.checked_add(SignedDuration::from_hours(days * 24)) else { return false };
+
     let mut part = |before: u8, number: i64, width: u32| {
         out.push(before);
         let start = out.len();
@@ -67,6 +68,7 @@ fn write_parts(temporal: Temporal, days: i64, time: Option<(i64, i64)>, out: &mu
             rest / 10
         });
     };
+
     if has_date {
         part(b'"', date.year().into(), 4);
         part(b'-', date.month().into(), 2);
@@ -126,6 +128,7 @@ fn parse_usual(temporal: Temporal, text: &[u8]) -> Option<(i64, i32)> {
         Temporal::LocalTimestamp(_) => text,
         Temporal::Date | Temporal::Time(_) => return None,
     };
+
     let number = |digits: &[u8]| {
         digits
             .iter()
@@ -139,12 +142,16 @@ fn parse_usual(temporal: Temporal, text: &[u8]) -> Option<(i64, i32)> {
         }
         _ => return None,
     };
+
     let part = |before: u8, at: usize, most: i32| {
         number(&start[at..at + 2]).filter(|part| start[at - 1] == before && *part <= most)
     };
-    let (year, month, day) = (number(&start[..4])?, part(b'-', 5, 12)?, part(b'-', 8, 31)?);
+    let year = number(&start[..4])?;
+    let month = part(b'-', 5, 12)?;
+    let day = part(b'-', 8, 31)?;
     let seconds = (part(b'T', 11, 23)? * 60 + part(b':', 14, 59)?) * 60 + part(b':', 17, 59)?;
     Date::new(year as i16, month as i8, day as i8).ok()?;
+
     // In years that start in March, the leap day is the last one, and five months have 153 days.
     let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
     let leap_days = year.div_euclid(4) - year.div_euclid(100) + year.div_euclid(400);
@@ -158,9 +165,13 @@ fn parse_seconds(temporal: Temporal, text: &str) -> Option<(i64, i32)> {
     if text.ends_with(']') || text.as_bytes().windows(3).any(|part| part == b":60") {
         return None;
     }
+
     let (start, time) = if let Temporal::Time(_) = temporal {
         // It would also take the time out of a timestamp, and ignore an offset.
-        (0, text.parse::<Time>().ok().filter(|_| !text.contains(['-', '+']))?)
+        if text.contains(['-', '+']) {
+            return None;
+        }
+        (0, text.parse::<Time>().ok()?)
     } else {
         let pieces = Pieces::parse(text).ok()?;
         let midnight = pieces.date().duration_since(EPOCH).as_secs();
@@ -173,6 +184,7 @@ fn parse_seconds(temporal: Temporal, text: &str) -> Option<(i64, i32)> {
             _ => return None,
         }
     };
+
     let minutes = i64::from(time.hour()) * 60 + i64::from(time.minute());
     Some((start + minutes * 60 + i64::from(time.second()), time.subsec_nanosecond()))
 }
