@@ -145,7 +145,8 @@ impl Documents {
 
 /// Returns the documents that the `$ref`s of a document name, as they are written.
 fn external_references(document: &Value) -> BTreeSet<&str> {
-    let (mut found, mut open) = (BTreeSet::new(), vec![document]);
+    let mut found = BTreeSet::new();
+    let mut open = vec![document];
     while let Some(value) = open.pop() {
         let reference = value.get("$ref").and_then(Value::as_str).and_then(|text| text.split('#').next());
         found.extend(reference.filter(|name| !name.is_empty()));

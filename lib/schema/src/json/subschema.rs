@@ -168,7 +168,9 @@ impl<'a> Subschema<'a> {
 
     /// Returns true if more than `limit` schemas lead from one to the next for the same value, anywhere below this one.
     pub(super) fn has_chain_longer_than(&self, limit: usize) -> bool {
-        let (mut lengths, mut seen, mut open) = (BTreeMap::new(), BTreeSet::new(), vec![self.clone()]);
+        let mut lengths = BTreeMap::new();
+        let mut seen = BTreeSet::new();
+        let mut open = vec![self.clone()];
         while let Some(schema) = open.pop() {
             if seen.insert(schema.address()) {
                 if schema.chain_length(limit, &mut lengths) > limit {
@@ -220,7 +222,8 @@ impl<'a> Subschema<'a> {
 
     /// Returns true if both schemas and all that they refer to are equal, except for [`NOTES`]. `values` counts the work.
     pub(super) fn is_same_as(&self, other: &Subschema<'a>, values: &mut usize) -> bool {
-        let (mut open, mut seen) = (VecDeque::from([(self.clone(), other.clone(), false)]), BTreeSet::new());
+        let mut open = VecDeque::from([(self.clone(), other.clone(), false)]);
+        let mut seen = BTreeSet::new();
         while let Some((one, other, is_data)) = open.pop_back() {
             *values += 1;
             let pair =
@@ -238,6 +241,7 @@ impl<'a> Subschema<'a> {
                     {
                         return false;
                     }
+
                     // References come last, because most differences are near.
                     match (one.target(), other.target()) {
                         (Some(ours), Some(theirs)) if seen.insert((ours.address(), theirs.address())) => {
@@ -246,6 +250,7 @@ impl<'a> Subschema<'a> {
                         (Some(_), None) | (None, Some(_)) => return false,
                         _ => {}
                     }
+
                     *values += ours.len();
                     open.extend(
                         kept.map(|(key, value)| pair(value, &theirs[key], key == "const" || key == "enum")),
@@ -264,7 +269,8 @@ impl<'a> Subschema<'a> {
 
     /// Returns all schemas that a value must match: these, and those of `$ref` and `allOf`.
     pub(super) fn parts(mut open: Vec<Subschema<'a>>) -> Vec<Subschema<'a>> {
-        let (mut parts, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut parts = Vec::new();
+        let mut seen = BTreeSet::new();
         while let Some(schema) = open.pop() {
             if !seen.insert(schema.address()) {
                 continue;

@@ -34,6 +34,7 @@ impl<'a> Comparison<'a> {
             };
             reader.children(keyword).into_iter().map(branch).collect()
         }));
+
         let mut found = Vec::new();
         for types in writer.types.split() {
             let writer = Writer { types, ..writer.clone() };
@@ -43,21 +44,25 @@ impl<'a> Comparison<'a> {
             {
                 continue;
             }
+
             let may_match = |branch: &&Branch<'a>| match (branch.listed, &values) {
                 _ if branch.values.types.common(types).is_empty() => false,
                 (Some(listed), Some(values)) => values.iter().any(|value| is_listed(listed, value)),
                 _ => true,
             };
             let possible: Vec<_> = branches.iter().filter(may_match).map(|branch| &branch.values).collect();
+
             let mut closest: Option<(usize, Found)> = None;
             for (position, branch) in possible.iter().enumerate() {
                 let reasons = self.accepts(&branch.parts, &writer);
-                closest =
-                    closest.filter(|(_, best)| best.len() <= reasons.len()).or(Some((position, reasons)));
+                if closest.as_ref().is_none_or(|(_, best)| reasons.len() < best.len()) {
+                    closest = Some((position, reasons));
+                }
                 if closest.as_ref().is_some_and(|(_, best)| best.is_empty()) {
                     break;
                 }
             }
+
             found.extend(match (closest, values) {
                 (None, Some(values)) => because(format!(
                     "the writer allows {}, but no branch of the reader does",
@@ -129,7 +134,9 @@ impl<'a> Comparison<'a> {
     /// Compares `then` and `else` with those of the same `if`.
     pub(super) fn condition(&mut self, reader: &Subschema<'a>, writer: &Writer<'a>) -> Found {
         let Some(ours) = reader.child("if") else { return Vec::new() };
-        let (mut if_true, mut if_false) = (Vec::new(), Vec::new());
+
+        let mut if_true = Vec::new();
+        let mut if_false = Vec::new();
         for part in &writer.parts {
             if let Some(theirs) = part.child("if").filter(|theirs| self.are_equivalent(theirs, &ours)) {
                 if_true.extend(part.child("then").into_iter().chain([theirs]));
@@ -139,6 +146,7 @@ impl<'a> Comparison<'a> {
         if if_true.is_empty() {
             return because("the reader has a condition (\"if\") that the writer does not have");
         }
+
         let mut found = Vec::new();
         for (keyword, theirs) in [("then", if_true), ("else", if_false)] {
             let ours = Subschema::parts(reader.child(keyword).into_iter().collect());
@@ -156,13 +164,16 @@ impl<'a> Comparison<'a> {
         let count = |schema: &Subschema<'_>, keyword| schema.get(keyword).and_then(Value::as_f64);
         let least = |schema: &Subschema<'_>| count(schema, "minContains").unwrap_or(1.0);
         let most = |schema: &Subschema<'_>| count(schema, "maxContains").unwrap_or(f64::INFINITY);
-        let (mut has_enough, mut has_few) = (least(reader) == 0.0, most(reader).is_infinite());
+
+        let mut has_enough = least(reader) == 0.0;
+        let mut has_few = most(reader).is_infinite();
         for part in &writer.parts {
             let Some(theirs) = part.child("contains") else { continue };
             has_enough |=
                 least(part) >= least(reader) && self.covers(&ours, &Writer::new(vec![theirs.clone()]));
             has_few |= most(part) <= most(reader) && self.covers(&theirs, &Writer::new(vec![ours.clone()]));
         }
+
         if has_enough && has_few {
             Vec::new()
         } else {

@@ -30,7 +30,8 @@ type Limit = (f64, i128, bool);
 
 /// Returns the demands of `reader` that the writer does not guarantee. With `is_exact`, defaults do not count.
 pub(super) fn compare(reader: &Subschema<'_>, values: &Writer<'_>, is_exact: bool) -> Vec<Incompatibility> {
-    let (writer, types) = (&values.parts[..], values.types);
+    let writer = &values.parts[..];
+    let types = values.types;
     let mut found = Vec::new();
     let mut report =
         |path: &str, reason: String| found.push(Incompatibility { path: path.to_owned(), reason });
@@ -43,14 +44,17 @@ pub(super) fn compare(reader: &Subschema<'_>, values: &Writer<'_>, is_exact: boo
             report("", format!("the reader has {keyword} {}, but the writer has {theirs}", quoted(wanted)));
         }
     };
+
     for (_, keyword, exclusive, sign) in LIMITS.into_iter().filter(|(kind, ..)| types.overlaps(kind)) {
         let limit = |schema: &Subschema<'_>| limit(schema, keyword, exclusive, sign);
         // Lengths and counts are never below 0.
         if exclusive.is_some() || sign > 0.0 || limit(reader).0 < 0.0 {
-            let stated = exclusive.filter(|_| !limit(reader).2).unwrap_or(keyword);
+            let (_, _, is_inclusive) = limit(reader);
+            let stated = if is_inclusive { keyword } else { exclusive.unwrap_or(keyword) };
             demand(stated, &|part, _| limit(part) <= limit(reader));
         }
     }
+
     if types.overlaps("number") {
         demand("multipleOf", &|part, wanted| {
             part.get("multipleOf")
@@ -65,6 +69,7 @@ pub(super) fn compare(reader: &Subschema<'_>, values: &Writer<'_>, is_exact: boo
     if types.overlaps("array") && reader.get("uniqueItems") == Some(&Value::Bool(true)) {
         demand("uniqueItems", &|part, wanted| part.get("uniqueItems") == Some(wanted));
     }
+
     if let Some(reason) = unknown_value(reader, values) {
         report("", reason);
     }
@@ -83,11 +88,12 @@ fn limit(schema: &Subschema<'_>, keyword: &str, exclusive: Option<&str>, sign: f
             .map_or(0, |exact| exact * sign as i128 - rounded as i128);
         (rounded, rest, is_inclusive || rounded.is_infinite())
     };
+
     let exclusive = exclusive.and_then(|keyword| schema.get(keyword));
     // In draft 4, the exclusive keyword is a flag of the other one.
-    let (plain, other) =
-        (bound(schema.get(keyword), exclusive != Some(&Value::Bool(true))), bound(exclusive, false));
-    if other < plain { other } else { plain }
+    let plain_bound = bound(schema.get(keyword), exclusive != Some(&Value::Bool(true)));
+    let exclusive_bound = bound(exclusive, false);
+    if exclusive_bound < plain_bound { exclusive_bound } else { plain_bound }
 }
 
 /// Returns true if the limits of these schemas leave no value of one type.
@@ -127,6 +133,7 @@ fn required_names(
 ) {
     let lists = |list: Option<&Value>, name: &str| names(list).any(|listed| listed == name);
     let is_required = |name: &str| writer.iter().any(|part| lists(part.get("required"), name));
+
     for name in names(reader.get("required")).filter(|name| !is_required(name)) {
         let mut property = reader.member(Member::Name(name), Side::Reader);
         property.extend(Subschema::parts(property.clone()));
@@ -137,6 +144,7 @@ fn required_names(
             );
         }
     }
+
     let keywords = ["dependencies", "dependentRequired"];
     for (trigger, list) in keywords.iter().flat_map(|keyword| reader.entries(keyword)) {
         let is_implied = |name: &str| {

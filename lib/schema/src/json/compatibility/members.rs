@@ -41,8 +41,13 @@ impl<'a> Subschema<'a> {
                 || other.address() != self.address() && other.get(keyword).is_some()
                 || side == Side::Writer && (may_evaluate || other.has_dynamic_reference())
         };
+
         let mut found = self.own_member(member, side);
-        found.extend(self.child(keyword).filter(|_| !self.evaluators(side).iter().any(is_evaluated)));
+        if let Some(unevaluated) = self.child(keyword)
+            && !self.evaluators(side).iter().any(is_evaluated)
+        {
+            found.push(unevaluated);
+        }
         found
     }
 
@@ -67,7 +72,8 @@ impl<'a> Subschema<'a> {
     /// Returns true if a name may match both this pattern and one of the schema.
     fn may_match(&self, pattern: &str) -> bool {
         self.entries("patternProperties").any(|(own, _)| {
-            let (one, other) = (literal_start(own), literal_start(pattern));
+            let one = literal_start(own);
+            let other = literal_start(pattern);
             one.starts_with(other) || other.starts_with(one)
         })
     }
@@ -82,7 +88,9 @@ impl<'a> Subschema<'a> {
         if side == Side::Reader {
             return Subschema::parts(open);
         }
-        let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+
+        let mut found = Vec::new();
+        let mut seen = BTreeSet::new();
         while let Some(schema) = open.pop() {
             if seen.insert(schema.address()) {
                 open.extend(schema.for_same_value());

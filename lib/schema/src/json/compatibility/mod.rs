@@ -78,7 +78,9 @@ struct Comparison<'a> {
 
 impl<'a> Comparison<'a> {
     fn check(&mut self, reader: Vec<Subschema<'a>>, writer: Vec<Subschema<'a>>) -> Found {
-        let (reader, writer) = (Subschema::parts(reader), Writer::new(writer));
+        let reader = Subschema::parts(reader);
+        let writer = Writer::new(writer);
+
         let has = |parts: &[Subschema<'a>], keyword| parts.iter().any(|part| part.get(keyword).is_some());
         // No data would be lost, but Confluent's registry refuses this, and a test with `kr dev` should show that.
         if !self.is_exact
@@ -102,6 +104,7 @@ impl<'a> Comparison<'a> {
         if !self.spend(reader.len() + writer.parts.len()) || reader.is_empty() || writer.types.is_empty() {
             return Vec::new();
         }
+
         let addresses = |parts: &[Subschema<'_>]| parts.iter().map(Subschema::address).collect();
         let chosen =
             writer.chosen.iter().map(|choice| (choice.owner.address(), choice.keyword, choice.position));
@@ -110,26 +113,33 @@ impl<'a> Comparison<'a> {
         if let Some(found) = self.known.get(&key) {
             return found.clone();
         }
+
         self.known.insert(key.clone(), Vec::new());
         let earlier = self.compatible.len();
         let changed: Vec<_> =
             reader.iter().filter(|part| !self.is_unchanged(part, writer)).cloned().collect();
         self.depth += 1;
-        let all: Found = match writer.branches().filter(|_| !changed.is_empty()) {
-            Some(branches) => branches.iter().flat_map(|branch| self.accepts(&changed, branch)).collect(),
-            None => changed.iter().flat_map(|part| self.part(part, writer)).collect(),
+        let all: Found = match writer.branches() {
+            Some(branches) if !changed.is_empty() => {
+                branches.iter().flat_map(|branch| self.accepts(&changed, branch)).collect()
+            }
+            _ => changed.iter().flat_map(|part| self.part(part, writer)).collect(),
         };
         self.depth -= 1;
+
         let mut found = Found::new();
         for incompatibility in all {
             if found.len() < MAX_INCOMPATIBILITIES && !found.contains(&incompatibility) {
                 found.push(incompatibility);
             }
         }
+
         if found.is_empty() {
             self.compatible.push(key);
         } else {
-            self.compatible.drain(earlier..).for_each(|assumed| _ = self.known.remove(&assumed));
+            for assumed in self.compatible.drain(earlier..) {
+                self.known.remove(&assumed);
+            }
             self.known.insert(key, found.clone());
         }
         found
@@ -155,6 +165,7 @@ impl<'a> Comparison<'a> {
         if reader.has_dynamic_reference() {
             return undecided("the writer's values match the reader's dynamic reference");
         }
+
         let mut found = keywords::compare(reader, writer, self.is_exact);
         if writer.types.overlaps("object") {
             found.extend(self.properties(reader, writer));
@@ -164,6 +175,7 @@ impl<'a> Comparison<'a> {
             found.extend(self.items(reader, writer));
             found.extend(self.contains(reader, writer));
         }
+
         let writer_has = |keyword| writer.parts.iter().any(|part| part.get(keyword).is_some());
         if reader.get("oneOf").is_some() && writer_has("anyOf") && !writer_has("oneOf") {
             found.extend(because(
@@ -171,6 +183,7 @@ impl<'a> Comparison<'a> {
             ));
             return found;
         }
+
         for keyword in CHOICES.into_iter().filter(|keyword| reader.get(keyword).is_some()) {
             found.extend(self.choice(reader, keyword, writer));
         }
@@ -185,10 +198,12 @@ impl<'a> Comparison<'a> {
         let keys = |keyword| -> BTreeSet<&'a str> {
             schemas.iter().flat_map(|part| part.entries(keyword)).map(|(name, _)| name).collect()
         };
-        let (names, patterns) = (keys("properties"), keys("patternProperties"));
+        let names = keys("properties");
+        let patterns = keys("patternProperties");
         if !self.spend(names.len() * (patterns.len() * PATTERN_COST + schemas.len() / 2)) {
             return Vec::new();
         }
+
         let mut found = Vec::new();
         for name in names {
             found.extend(within(name, self.property(reader, writer, Member::Name(name))));
@@ -199,12 +214,15 @@ impl<'a> Comparison<'a> {
                 self.property(reader, writer, Member::Pattern(pattern)),
             ));
         }
-        let (ours, theirs) = (reader.member(Member::Other, Side::Reader), writer.member(Member::Other));
+
+        let ours = reader.member(Member::Other, Side::Reader);
+        let theirs = writer.member(Member::Other);
         if ours.iter().any(Subschema::is_false) && !theirs.iter().any(Subschema::is_false) {
             found.extend(because("the writer allows additional properties, but the reader does not"));
         } else {
             found.extend(within("*", self.check(ours, theirs)));
         }
+
         for keyword in ["dependencies", "dependentSchemas"] {
             for (name, value) in reader.entries(keyword).filter(|(_, value)| !value.is_array()) {
                 let mut theirs = writer.clone().and(writer.gather(|part| part.entry(keyword, name)));
@@ -216,9 +234,12 @@ impl<'a> Comparison<'a> {
     }
 
     fn property(&mut self, reader: &Subschema<'a>, writer: &Writer<'a>, member: Member<'_>) -> Found {
-        let (ours, theirs) = (reader.member(member, Side::Reader), writer.member(member));
-        let (is_closed, is_open) = (ours.iter().any(Subschema::is_false), theirs.is_empty());
+        let ours = reader.member(member, Side::Reader);
+        let theirs = writer.member(member);
+        let is_closed = ours.iter().any(Subschema::is_false);
+        let is_open = theirs.is_empty();
         let is_conditional = || reader.evaluators(Side::Writer).len() > reader.evaluators(Side::Reader).len();
+
         match self.check(ours, theirs) {
             found if found.is_empty() => found,
             _ if is_closed && is_conditional() => {
