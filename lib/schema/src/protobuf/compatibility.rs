@@ -83,7 +83,8 @@ impl Comparison<'_> {
     fn field(&mut self, read: &FieldDescriptor, written: &FieldDescriptor) {
         let number = read.number();
         if !self.can_read(&read.kind(), &written.kind()) {
-            let (ours, theirs) = (describe(&read.kind()), describe(&written.kind()));
+            let ours = describe(&read.kind());
+            let theirs = describe(&written.kind());
             self.report(
                 read.full_name(),
                 format!("field {number} is {theirs} for the writer, but {ours} for the reader"),
@@ -108,6 +109,7 @@ impl Comparison<'_> {
                     &writer.map_entry_value_field().kind(),
                 );
         }
+
         let is_same = reader.full_name() == writer.full_name()
             || local_name(reader, self.reader)
                 .is_some_and(|name| Some(name) == local_name(writer, self.writer));
@@ -136,6 +138,7 @@ impl Comparison<'_> {
                     );
                 }
             }
+
             let members: Vec<_> =
                 oneof.fields().filter_map(|field| writer.get_field(field.number())).collect();
             let Some((first, others)) = members.split_first() else { continue };
@@ -143,7 +146,8 @@ impl Comparison<'_> {
             if let Some(other) =
                 others.iter().find(|other| former.is_none() || other.containing_oneof() != former)
             {
-                let (first, other) = (first.name(), other.name());
+                let first = first.name();
+                let other = other.name();
                 self.report(
                     oneof.full_name(),
                     format!("the writer can set both {first} and {other}, but the reader keeps only one"),
@@ -193,7 +197,8 @@ fn encoding(kind: &Kind) -> Kind {
 fn describe(kind: &Kind) -> String {
     match kind {
         Kind::Message(entry) if entry.is_map_entry() => {
-            let (key, value) = (entry.map_entry_key_field().kind(), entry.map_entry_value_field().kind());
+            let key = entry.map_entry_key_field().kind();
+            let value = entry.map_entry_value_field().kind();
             format!("map<{}, {}>", type_name(&key), type_name(&value))
         }
         _ => type_name(kind).to_owned(),

@@ -78,11 +78,14 @@ pub(super) fn mark_descriptor(descriptor: &mut Vec<u8>) -> Result<(), SchemaErro
     if FileDescriptorProto::decode(&descriptor[..]).is_ok_and(|file| has_similar_fields(&file)) {
         compile_as_proto2(PROTO3, descriptor);
     }
-    let (mut rest, mut is_edition, mut number) = (&descriptor[..], false, 0);
+
+    let mut rest = &descriptor[..];
     let mut next = || -> Result<_, DataError> {
         let (field, wire_type) = wire::read_tag(&mut rest)?;
         Ok((field, wire::read_value(&mut rest, field, wire_type)?))
     };
+    let mut is_edition = false;
+    let mut number = 0;
     while let Ok((field, value)) = next() {
         match field {
             SYNTAX_FIELD => is_edition = value.bytes == b"editions",
@@ -90,8 +93,11 @@ pub(super) fn mark_descriptor(descriptor: &mut Vec<u8>) -> Result<(), SchemaErro
             _ => {}
         }
     }
+    if !is_edition {
+        return Ok(());
+    }
+
     match EDITIONS.iter().find(|(_, known)| *known == number) {
-        _ if !is_edition => Ok(()),
         Some((edition, _)) => mark(edition, descriptor),
         None => Err(unsupported(&format!("with the number {number}"))),
     }
@@ -184,7 +190,8 @@ pub(super) fn is_delimited(field: &FieldDescriptor) -> bool {
 
 /// Returns the results of [`is_delimited`] and [`is_packed`] for an extension.
 pub(super) fn extension_encoding(field: &ExtensionDescriptor) -> (bool, bool) {
-    let (file, options) = (field.parent_file(), field.options());
+    let file = field.parent_file();
+    let options = field.options();
     let is_delimited = field.is_group() || of(&file).is_some() && has_feature(&options, &file, DELIMITED);
     (is_delimited, packs(&field.kind(), &options, &file))
 }

@@ -70,6 +70,7 @@ fn read_indexes<'a>(
     if let ([0, rest @ ..], Some(first)) = (bytes, file.messages().next()) {
         return Ok((first, rest));
     }
+
     let mut rest = bytes;
     if let Some(path) = read_path(&mut rest) {
         // Confluent's JavaScript serializer registers the entries of maps, but unlike Python's does not count them.
@@ -85,8 +86,10 @@ fn read_indexes<'a>(
             (None, None) => {}
         }
     }
+
     // The serializer of KafkaJS writes no indexes.
-    let first = file.messages().next().filter(|_| bytes.first().is_none_or(|&byte| byte >= LOWEST_TAG));
+    let starts_with_data = bytes.first().is_none_or(|&byte| byte >= LOWEST_TAG);
+    let first = if starts_with_data { file.messages().next() } else { None };
     first
         .map(|message| (message, bytes))
         .ok_or_else(|| DataError::new("the message indexes name no message of the schema"))
@@ -137,12 +140,14 @@ pub(super) fn write(
     out: &mut Vec<u8>,
 ) -> Result<(), DataError> {
     if message.parent_file() != *file {
-        let (name, other) = (message.full_name(), message.parent_file());
+        let name = message.full_name();
+        let other = message.parent_file();
         return Err(DataError::new(format!(
             "message {name} belongs to the import {:?}; use that schema",
             other.name()
         )));
     }
+
     // A descriptor's path alternates between the number of a list and the position in that list.
     let positions = message.path().iter().skip(1).step_by(2).map(|index| u64::from(index.unsigned_abs()));
     if positions.clone().eq([0]) {

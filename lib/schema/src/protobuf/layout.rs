@@ -270,7 +270,8 @@ impl LayoutBuilder {
     }
 
     fn field(&mut self, field: &FieldDescriptor) -> FieldLayout {
-        let (kind, parent) = (field.kind(), field.parent_message());
+        let kind = field.kind();
+        let parent = field.parent_message();
         let value_type = self.value_type(&kind, editions::is_delimited(field));
         let shape = match value_type {
             ValueType::Message(entry) if field.is_map() && is_entry(&kind) => Shape::Map(entry),
@@ -280,11 +281,13 @@ impl LayoutBuilder {
         let oneof = field.containing_oneof().and_then(|own| {
             parent.oneofs().filter(|oneof| !oneof.is_synthetic()).position(|oneof| oneof == own)
         });
+
         // JSON with the name of another field would be read as that field.
         let is_taken = parent.get_field_by_name(field.json_name()).is_some();
         let names =
             [field.name(), if is_taken { field.name() } else { field.json_name() }].map(str::to_owned);
         let keys = names.each_ref().map(|name| json_output::key(name));
+
         FieldLayout {
             number: field.number(),
             names,
@@ -297,7 +300,8 @@ impl LayoutBuilder {
     }
 
     fn extension(&mut self, field: &ExtensionDescriptor) -> FieldLayout {
-        let (kind, (is_delimited, is_packed)) = (field.kind(), editions::extension_encoding(field));
+        let kind = field.kind();
+        let (is_delimited, is_packed) = editions::extension_encoding(field);
         let names = [field.json_name(); 2].map(str::to_owned);
         FieldLayout {
             number: field.number(),

@@ -80,7 +80,9 @@ impl ProtobufSchema {
         // A set that was written without `--include_imports` often lacks only Google's files, which this pool has.
         let mut pool = DescriptorPool::global();
         let built_in = pool.files().len();
-        let (mut rest, mut marked) = (bytes, Vec::new());
+
+        let mut rest = bytes;
+        let mut marked = Vec::new();
         while !rest.is_empty() {
             let (number, wire_type) = wire::read_tag(&mut rest).map_err(|error| invalid(&error))?;
             let mut file = wire::read_value(&mut rest, number, wire_type)
@@ -90,6 +92,7 @@ impl ProtobufSchema {
             editions::mark_descriptor(&mut file)?;
             wire::write_sized(number, &file, &mut marked);
         }
+
         pool.decode_file_descriptor_set(&marked[..]).map_err(|error| invalid(&error))?;
         let file = pool.files().skip(built_in).last().ok_or_else(|| invalid(&"it contains no file"))?;
         Ok(ProtobufSchema::new(file))

@@ -28,8 +28,9 @@ pub(super) fn print(file: &FileDescriptor, order: Order) -> String {
     let printer = Printer {
         names: Names::new(file.parent_pool()),
         order,
-        syntax: Some(editions::syntax(file)).filter(|_| edition.is_none()),
+        syntax: edition.is_none().then(|| editions::syntax(file)),
     };
+
     let package = file.package_name();
     let syntax = if editions::syntax(file) == Syntax::Proto3 { "proto3" } else { "proto2" };
     let mut head = vec![match edition {
@@ -39,6 +40,7 @@ pub(super) fn print(file: &FileDescriptor, order: Order) -> String {
     if !package.is_empty() {
         head.push(format!("package {package};\n"));
     }
+
     let imports = file.dependencies().map(|import| {
         let public = if file.public_dependencies().any(|public| public == import) { "public " } else { "" };
         format!("import {public}{};\n", quote(import.name().as_bytes()))
@@ -101,6 +103,7 @@ impl Printer {
             is_implied_entry(nested) || message.fields().any(is_group)
         };
         let inclusive = |range: Range<u32>| (i64::from(range.start), i64::from(range.end) - 1);
+
         block(
             head,
             [
@@ -148,7 +151,9 @@ impl Printer {
     }
 
     fn field(&self, field: &FieldDescriptor) -> String {
-        let (kind, scope) = (field.kind(), field.parent_message().full_name());
+        let kind = field.kind();
+        let scope = field.parent_message().full_name();
+
         let mut options = Vec::new();
         if field.field_descriptor_proto().default_value.is_some() {
             options.push(format!("default = {}", spelling::literal(&kind, &field.default_value())));
@@ -157,6 +162,7 @@ impl Printer {
             options.push(format!("json_name = {}", quote(field.json_name().as_bytes())));
         }
         options.extend(spelling::options(&field.options()));
+
         let label = spelling::label(field).map_or_else(String::new, |label| format!("{label} "));
         let assignment = format!("= {}{}", field.number(), bracketed(&options));
         let type_name = match &kind {
@@ -206,17 +212,21 @@ impl Printer {
 
     fn extensions(&self, extensions: impl Iterator<Item = ExtensionDescriptor>, scope: &str) -> Vec<String> {
         let print = |field: ExtensionDescriptor| {
-            let (kind, proto) = (field.kind(), field.field_descriptor_proto());
+            let kind = field.kind();
+            let proto = field.field_descriptor_proto();
             let label = match field.cardinality() {
                 Cardinality::Repeated => "repeated ",
                 _ if self.syntax == Some(Syntax::Proto2) || proto.proto3_optional() => "optional ",
                 _ => "",
             };
+
             let mut options = spelling::options(&field.options());
             if proto.default_value.is_some() {
                 options.push(format!("default = {}", spelling::literal(&kind, &field.default_value())));
             }
-            let (type_name, options) = (self.type_name(&kind, scope), bracketed(&options));
+
+            let type_name = self.type_name(&kind, scope);
+            let options = bracketed(&options);
             let line = format!("{label}{type_name} {} = {}{options};\n", field.name(), field.number());
             block(
                 &format!("extend {}", self.type_name(&Kind::Message(field.containing_message()), scope)),
@@ -234,8 +244,8 @@ impl Printer {
         let methods = service.methods().map(|method| {
             let input = side(method.input(), method.is_client_streaming());
             let output = side(method.output(), method.is_server_streaming());
-            let (head, options) =
-                (format!("rpc {} {input} returns {output}", method.name()), option_lines(&method.options()));
+            let head = format!("rpc {} {input} returns {output}", method.name());
+            let options = option_lines(&method.options());
             if options.is_empty() { head + ";\n" } else { block(&head, [options]) }
         });
         block(&format!("service {}", service.name()), [option_lines(&service.options()), methods.collect()])

@@ -33,8 +33,10 @@ pub(super) struct Rewritten {
 pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
     let tokens = tokens::split(source);
     let mut rewriter = Rewriter { source, copied: 0, text_options, result: Rewritten::default() };
+
     // The first words of the open blocks and of the current statement.
-    let (mut blocks, mut keyword) = (Vec::new(), None);
+    let mut blocks = Vec::new();
+    let mut keyword = None;
     let mut rest = &tokens[..];
     while let Some((token, after)) = rest.split_first() {
         let is_first = keyword.is_none();
@@ -42,6 +44,7 @@ pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
             rest = after;
             continue;
         }
+
         let first_word = *keyword.get_or_insert(token.text);
         rest = after;
         match token.text {
@@ -56,8 +59,12 @@ pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
             "}" => _ = blocks.pop(),
             _ => {}
         }
-        keyword = keyword.filter(|_| !matches!(token.text, ";" | "{" | "}"));
+        let ends_statement = matches!(token.text, ";" | "{" | "}");
+        if ends_statement {
+            keyword = None;
+        }
     }
+
     rewriter.replace(source.len()..source.len(), "");
     rewriter.result
 }
@@ -75,7 +82,9 @@ impl Rewriter<'_> {
     fn replace(&mut self, part: Range<usize>, text: &str) {
         let old = &self.source[part.clone()];
         self.result.text.extend([&self.source[self.copied..part.start], text]);
-        let (lines, last_line) = (old.matches('\n').count(), old.rsplit('\n').next().unwrap_or_default());
+
+        let lines = old.matches('\n').count();
+        let last_line = old.rsplit('\n').next().unwrap_or_default();
         let blanks = if lines == 0 { old.len().saturating_sub(text.len()) } else { last_line.len() };
         self.result.text.extend(["\n".repeat(lines), " ".repeat(blanks)]);
         self.copied = part.end;
@@ -95,10 +104,12 @@ impl Rewriter<'_> {
 
     /// Turns a statement of an edition into proto2. Returns true if the statement starts only with the next token.
     fn start_statement(&mut self, tokens: &[Token<'_>], block: Option<&str>) -> bool {
-        let (first, word) = (tokens[0], |index: usize| tokens.get(index).map_or("", |token| token.text));
+        let first = tokens[0];
+        let word = |index: usize| tokens.get(index).map_or("", |token| token.text);
         if first.start < self.copied {
             return false;
         }
+
         match [word(0), word(1), word(3)] {
             ["edition", "=", ";"] if block.is_none() && tokens[2].is_string() => {
                 self.result.edition = Some(word(2).trim_matches(['"', '\'']).to_owned());

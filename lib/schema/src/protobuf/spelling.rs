@@ -149,15 +149,20 @@ fn aggregate(message: &DynamicMessage) -> String {
     for (field, value) in extensions.take_fields() {
         let kind = field.kind();
         // The text format calls a group by the name of its type.
-        let name = kind.as_message().filter(|_| field.is_group()).map_or(field.name(), |group| group.name());
+        let name = match kind.as_message() {
+            Some(group) if field.is_group() => group.name(),
+            _ => field.name(),
+        };
+
         match (&value, kind.as_message()) {
             (Value::Map(map), Some(entry)) => {
-                let (key_kind, value_kind) =
-                    (entry.map_entry_key_field().kind(), entry.map_entry_value_field().kind());
+                let key_kind = entry.map_entry_key_field().kind();
+                let value_kind = entry.map_entry_value_field().kind();
                 let mut entries: Vec<_> = map.iter().collect();
                 entries.sort_by_key(|(key, _)| *key);
                 parts.extend(entries.into_iter().map(|(key, value)| {
-                    let (key, value) = (literal(&key_kind, &key.clone().into()), literal(&value_kind, value));
+                    let key = literal(&key_kind, &key.clone().into());
+                    let value = literal(&value_kind, value);
                     format!("{name}: {{ key: {key}, value: {value} }}")
                 }));
             }
@@ -168,7 +173,10 @@ fn aggregate(message: &DynamicMessage) -> String {
             _ => parts.push(format!("{name}: {}", literal(&kind, &value))),
         }
     }
+
     let rest = extensions.to_text_format_with_options(&FormatOptions::new().expand_any(false));
-    parts.extend(Some(rest).filter(|rest| !rest.is_empty()));
+    if !rest.is_empty() {
+        parts.push(rest);
+    }
     format!("{{ {} }}", parts.join(", "))
 }

@@ -114,7 +114,10 @@ fn placeholder(option: &DynamicMessage) -> Option<usize> {
     let option: prost_reflect::prost_types::UninterpretedOption = option.transcode_to().ok()?;
     let is_placeholder =
         matches!(&option.name[..], [part] if part.name_part == PLACEHOLDER && !part.is_extension);
-    option.positive_int_value.filter(|_| is_placeholder)?.try_into().ok()
+    if !is_placeholder {
+        return None;
+    }
+    option.positive_int_value?.try_into().ok()
 }
 
 /// Returns the texts in the unknown fields with this number.

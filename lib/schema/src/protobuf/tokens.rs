@@ -54,7 +54,8 @@ pub(super) fn iter(text: &str) -> impl Iterator<Item = Token<'_>> {
 
 /// Returns `None` for a string that does not end in its line.
 fn string_length(text: &str) -> Option<usize> {
-    let (bytes, mut position) = (text.as_bytes(), 1);
+    let bytes = text.as_bytes();
+    let mut position = 1;
     loop {
         match *bytes.get(position).filter(|byte| **byte != b'\n')? {
             b'\\' if bytes.get(position + 1) != Some(&b'\n') => position += 2,

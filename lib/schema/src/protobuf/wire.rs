@@ -93,7 +93,8 @@ fn stray_end(number: u32) -> DataError {
 
 /// Returns the fields of a group, and skips its end.
 fn read_group<'a>(rest: &mut &'a [u8], number: u32) -> Result<&'a [u8], DataError> {
-    let (start, mut open) = (*rest, vec![number]);
+    let start = *rest;
+    let mut open = vec![number];
     loop {
         let length = start.len() - rest.len();
         match read_tag(rest)? {

@@ -26,7 +26,8 @@ fn fraction(nanos: i64) -> (i64, u32) {
 
 /// Returns the path of a `FieldMask` in camel case, if the path can be restored from that.
 fn camel_case(path: &[u8]) -> Option<String> {
-    let (mut result, mut rest) = (String::new(), path.iter());
+    let mut result = String::new();
+    let mut rest = path.iter();
     while let Some(byte) = rest.next() {
         result.push(char::from(match byte {
             b'_' => rest.next().filter(|letter| letter.is_ascii_lowercase())?.to_ascii_uppercase(),
@@ -119,7 +120,8 @@ impl<'d> Decoder<'_, 'd> {
 
     /// Writes a decimal as a number. Returns its precision if that is not the number of its digits.
     fn decimal(&mut self, span: Span) -> Result<Option<u32>, DataError> {
-        let ([unscaled, precision, scale], start) = (self.values(span), self.out.len());
+        let [unscaled, precision, scale] = self.values(span);
+        let start = self.out.len();
         decimal::write(unscaled.bytes, scale.bits as i32, self.out)?;
         Ok(Some(precision.bits as u32)
             .filter(|stated| *stated as usize != decimal::precision(&self.out[start..])))
@@ -157,8 +159,10 @@ impl<'d> Decoder<'_, 'd> {
 
     fn structure(&mut self, field: &FieldLayout, span: Span) -> Result<bool, DataError> {
         let Shape::Map(entry) = field.shape else { return Ok(false) };
-        let (entry, mut is_odd) = (&self.layouts.messages[entry], false);
+        let entry = &self.layouts.messages[entry];
+        let mut is_odd = false;
         let entries = self.map_entries(entry, span, &mut |_| is_odd = true)?;
+
         let names_a_json_type = |bytes: &[u8]| {
             JSON_TYPES.iter().any(|name| bytes.windows(name.len()).any(|part| part == name.as_bytes()))
         };

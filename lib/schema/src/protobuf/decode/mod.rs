@@ -32,7 +32,8 @@ pub(super) fn decode(
     style: JsonStyle,
     out: &mut Vec<u8>,
 ) -> Result<(), DataError> {
-    let (is_readable, out_limit) = (style == JsonStyle::Readable, out.len() + MAX_JSON_BYTES);
+    let is_readable = style == JsonStyle::Readable;
+    let out_limit = out.len() + MAX_JSON_BYTES;
     let stack = Vec::with_capacity(USUAL_OCCURRENCES);
     let mut decoder = Decoder { layouts, stack, out, is_readable, out_limit, depth: 0 };
     let whole = decoder.push(data);
@@ -93,7 +94,8 @@ impl<'d> Decoder<'_, 'd> {
 
     /// Lists the fields of a message in their order. Several parts of one message are merged.
     fn scan(&mut self, message: &MessageLayout, parts: Span) -> Result<Span, DataError> {
-        let (start, mut members) = (self.stack.len(), 0);
+        let start = self.stack.len();
+        let mut oneof_members = 0;
         for part in parts {
             let mut rest = self.stack[part].value.bytes;
             while !rest.is_empty() {
@@ -102,13 +104,14 @@ impl<'d> Decoder<'_, 'd> {
                 let mut value = wire::read_value(&mut rest, number, wire_type)?;
                 let position = message.position(number, wire_type)?;
                 match position {
-                    Some(position) => members += usize::from(message.fields[position].oneof.is_some()),
+                    Some(position) => oneof_members += usize::from(message.fields[position].oneof.is_some()),
                     None => value.bytes = &before[..before.len() - rest.len()],
                 }
                 self.stack.push(Occurrence { position: position.unwrap_or(UNKNOWN_FIELD), wire_type, value });
             }
         }
-        if members > 1 {
+
+        if oneof_members > 1 {
             self.drop_replaced_members(message, start);
         }
         if !self.stack[start..].is_sorted_by_key(|found| found.position) {
@@ -188,7 +191,8 @@ impl<'d> Decoder<'_, 'd> {
 
     /// Writes the members of the object of a message.
     fn fields(&mut self, message: &MessageLayout, mut span: Span) -> Result<(), DataError> {
-        let (style, mut unknown) = (usize::from(!self.is_readable), Vec::new());
+        let style = usize::from(!self.is_readable);
+        let mut unknown = Vec::new();
         for (position, field) in message.fields.iter().enumerate() {
             let found = self.take(&mut span, position);
             if found.is_empty()
@@ -196,6 +200,7 @@ impl<'d> Decoder<'_, 'd> {
             {
                 continue;
             }
+
             self.separate();
             self.out.extend_from_slice(field.keys[style].as_bytes());
             match field.shape {
@@ -211,13 +216,15 @@ impl<'d> Decoder<'_, 'd> {
                 Shape::Single(_) => self.value(field.value_type, found),
                 Shape::List { .. } => self.list(field, found),
                 Shape::Map(entry) => {
-                    let (entry, number) = (&self.layouts.messages[entry], field.number);
+                    let entry = &self.layouts.messages[entry];
+                    let number = field.number;
                     self.map_entries(entry, found, &mut |odd| wire::write_sized(number, odd, &mut unknown))
                         .and_then(|entries| self.map(entry, &entries))
                 }
             }
             .map_err(|error| error.in_field(&field.names[style]))?;
         }
+
         self.stack[span].iter().for_each(|found| unknown.extend_from_slice(found.value.bytes));
         self.unknown(&unknown);
         Ok(())

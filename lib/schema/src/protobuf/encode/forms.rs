@@ -17,7 +17,10 @@ const NANOS_PER_SECOND: i128 = 1_000_000_000;
 
 /// Returns the type of an object that has the fields of one of the [`JSON_TYPES`].
 fn json_type(json: Json<'_>) -> Option<&str> {
-    let (key, name) = (json.kind() == JsonKind::Object).then(|| json.members().ok()?.next()?.ok())??;
+    if json.kind() != JsonKind::Object {
+        return None;
+    }
+    let (key, name) = json.members().ok()?.next()?.ok()?;
     Some(name.unquoted()).filter(|name| key == TYPE && JSON_TYPES.contains(name))
 }
 
@@ -46,20 +49,18 @@ impl<'j> Encoder<'_, 'j> {
     /// Writes the fields of a message that is in its own form. Returns false and writes nothing if it is not.
     pub(super) fn own_form(&mut self, message: &MessageLayout, json: Json<'j>) -> Result<bool, DataError> {
         let is_object = json.kind() == JsonKind::Object;
+        let has_first_field = || {
+            let names = &message.fields[0].names;
+            json.member(&names[0]).or(json.member(&names[1])).is_some()
+        };
+
         match message.form {
             Form::Value | Form::Struct | Form::ListValue if json_type(json) == Some(&message.name) => {
                 return Ok(false);
             }
             Form::Value => self.json_value(message, json)?,
             Form::Struct | Form::ListValue => self.field(&message.fields[0], json)?,
-            Form::Any
-                if !is_object
-                    || json.member(TYPE).is_none()
-                        && json
-                            .member(&message.fields[0].names[0])
-                            .or(json.member(&message.fields[0].names[1]))
-                            .is_some() =>
-            {
+            Form::Any if !is_object || (json.member(TYPE).is_none() && has_first_field()) => {
                 return Ok(false);
             }
             Form::Any => self.nested(|this| this.any(json))?,
@@ -100,7 +101,11 @@ impl<'j> Encoder<'_, 'j> {
     fn field_mask(&mut self, json: Json<'_>) -> Result<(), DataError> {
         let wanted = "paths in camel case, such as \"user.displayName,photo\"";
         let paths = json.string(wanted)?;
-        for path in paths.split(',').filter(|_| !paths.is_empty()) {
+        if paths.is_empty() {
+            return Ok(());
+        }
+
+        for path in paths.split(',') {
             if path.is_empty() || !path.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'.') {
                 return Err(json.mismatch(wanted));
             }
@@ -155,6 +160,7 @@ impl<'j> Encoder<'_, 'j> {
         if !url.is_empty() {
             wire::write_sized(1, url.as_bytes(), self.out);
         }
+
         let start = self.out.len();
         self.sized(2, |this| match (this.layouts.of_url(&url), json.member(UNKNOWN)) {
             (_, Some(data)) if count == 2 => {
@@ -162,9 +168,11 @@ impl<'j> Encoder<'_, 'j> {
             }
             (Some(inner), _) if inner.form.is_inlined_in_any() => this.fields(inner, json, true),
             (_, None) if count == 1 => Ok(()),
-            (Some(inner), _) => match json.member("value").filter(|_| count == 2) {
-                Some(value) => this.message(inner, value).map_err(|error| error.in_field("value")),
-                None => Err(DataError::new(format!(
+            (Some(inner), _) => match json.member("value") {
+                Some(value) if count == 2 => {
+                    this.message(inner, value).map_err(|error| error.in_field("value"))
+                }
+                _ => Err(DataError::new(format!(
                     "an Any with a {} has only the keys {TYPE} and value",
                     inner.name
                 ))),
@@ -173,6 +181,7 @@ impl<'j> Encoder<'_, 'j> {
                 Err(DataError::new(format!("the schema and its imports lack {url:?}")).in_field(TYPE))
             }
         })?;
+
         // Empty bytes are left out: there is only the tag and the length.
         if self.out.len() == start + 2 {
             self.out.truncate(start);

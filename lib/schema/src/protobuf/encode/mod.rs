@@ -135,21 +135,26 @@ impl<'j> Encoder<'_, 'j> {
         json: Json<'j>,
         has_type: bool,
     ) -> Result<Annotations<'j>, DataError> {
-        let (start, mut next, mut annotations) = (self.stack.len(), 0, Annotations::default());
+        let start = self.stack.len();
+        let mut next = 0;
+        let mut annotations = Annotations::default();
         for member in json.members()? {
             let (key, value) = member?;
             // Most input has the order of the schema.
             let is_next = message.fields.get(next).is_some_and(|field| field.names[0] == key);
-            if let Some(position) = if is_next { Some(next) } else { message.positions.get(&*key).copied() } {
+            let position = if is_next { Some(next) } else { message.positions.get(&*key).copied() };
+            if let Some(position) = position {
                 self.stack.push(Member { position, value });
                 next = position + 1;
             } else if !(has_type && key == TYPE) {
                 self.annotate(message, &key, value, &mut annotations)?;
             }
         }
+
         if has_type || !annotations.precisions.is_empty() {
             json.check_keys()?;
         }
+
         let members = &mut self.stack[start..];
         if !members.is_sorted_by(|one, other| one.position < other.position) {
             members.sort_by_key(|member| member.position);
@@ -188,7 +193,9 @@ impl<'j> Encoder<'_, 'j> {
     fn fields(&mut self, message: &MessageLayout, json: Json<'j>, has_type: bool) -> Result<(), DataError> {
         let start = self.stack.len();
         let annotations = self.list_members(message, json, has_type)?;
-        let (mut index, end) = (start, self.stack.len());
+        let end = self.stack.len();
+
+        let mut index = start;
         let mut chosen: Vec<Option<&str>> = vec![None; message.oneofs.len()];
         for (position, field) in message.fields.iter().enumerate() {
             let given = self.stack[index..end]
@@ -198,6 +205,7 @@ impl<'j> Encoder<'_, 'j> {
             index += usize::from(given.is_some());
             let value = given.filter(|value| value.kind() != JsonKind::Null || self.holds_null(field));
             let precision = annotations.precisions.iter().find(|precision| precision.position == position);
+
             // Decoding writes null for a required field that the data lacks.
             let may_lack = || {
                 field.shape != Shape::Single(Presence::Required)
@@ -206,6 +214,7 @@ impl<'j> Encoder<'_, 'j> {
             let other = value
                 .and(field.oneof)
                 .and_then(|oneof| Some((oneof, chosen[oneof].replace(&field.names[0])?)));
+
             match (value, precision, other) {
                 (None, None, _) if may_lack() => Ok(()),
                 (None, ..) => Err(DataError::new("it is required")),
@@ -220,6 +229,7 @@ impl<'j> Encoder<'_, 'j> {
             }
             .map_err(|error| error.in_field(&field.names[0]))?;
         }
+
         self.stack.truncate(start);
         annotations
             .unknown
@@ -274,7 +284,9 @@ impl<'j> Encoder<'_, 'j> {
     }
 
     fn map(&mut self, number: u32, entry: &MessageLayout, json: Json<'j>) -> Result<(), DataError> {
-        let (key_field, value_field, mut keys) = (&entry.fields[0], &entry.fields[1], Vec::new());
+        let key_field = &entry.fields[0];
+        let value_field = &entry.fields[1];
+        let mut keys = Vec::new();
         for member in json.members()? {
             let (key, value) = member?;
             let bits = match key_field.value_type {
@@ -282,6 +294,7 @@ impl<'j> Encoder<'_, 'j> {
                 ValueType::Bool => key.parse::<bool>().ok().map(u64::from),
                 _ => Some(0),
             };
+
             self.sized(number, |this| {
                 let bits = bits.ok_or_else(|| {
                     DataError::new(format!("the key is not a valid {}", key_field.type_name))
@@ -298,6 +311,7 @@ impl<'j> Encoder<'_, 'j> {
             .map_err(|error| error.in_field(&key))?;
             keys.push((bits, key));
         }
+
         keys.sort_unstable();
         let is_text = key_field.value_type == ValueType::String;
         let twice =
@@ -307,12 +321,14 @@ impl<'j> Encoder<'_, 'j> {
 
     /// Writes one value with its tag. Zero and the empty string are left out, unless `keeps_zero` is set.
     fn value(&mut self, field: &FieldLayout, json: Json<'j>, keeps_zero: bool) -> Result<(), DataError> {
-        let (layouts, number) = (self.layouts, field.number);
+        let layouts = self.layouts;
+        let number = field.number;
         let mut write_sized = |bytes: &[u8]| {
             if keeps_zero || !bytes.is_empty() {
                 wire::write_sized(number, bytes, self.out);
             }
         };
+
         match field.value_type {
             ValueType::String => match json.member(BASE64) {
                 Some(bytes) if json.members()?.count() == 1 => write_sized(&base64(bytes)?),
