@@ -81,6 +81,7 @@ impl ComposeFile {
         let service =
             self.services.get(name).ok_or_else(|| malformed(format!("there is no service {name}")))?;
         let text = |value: &Value| Some(interpolate(value.as_str()?, &|name| outer.get(name).cloned()));
+
         let extends = &service["extends"];
         let mut variables =
             match (text(extends).or_else(|| text(&extends["service"])), text(&extends["file"])) {
@@ -92,6 +93,7 @@ impl ComposeFile {
                 }
             };
         variables.image = text(&service["image"]).or(variables.image);
+
         let files = &service["env_file"];
         for entry in files.as_array().map_or(std::slice::from_ref(files), Vec::as_slice) {
             let Some(file) = text(entry).or_else(|| text(&entry["path"])) else { continue };
@@ -100,6 +102,7 @@ impl ComposeFile {
                 variables.of_files.extend(parse_for_compose(&text_of(&path)?, outer));
             }
         }
+
         let environment = &service["environment"];
         let listed = environment.as_array().into_iter().flatten().filter_map(text).map(|entry| {
             let split = entry.split_once('=').map(|(name, value)| (name.to_owned(), Some(value.to_owned())));

@@ -78,10 +78,15 @@ pub(crate) fn interpolate(text: &str, look_up: &dyn Fn(&str) -> Option<String>) 
 }
 
 fn interpolate_nested(text: &str, look_up: &dyn Fn(&str) -> Option<String>, levels: usize) -> String {
+    if levels == 0 {
+        return text.to_owned();
+    }
+
     let name_length =
         |text: &str| text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(text.len());
-    let (mut out, mut rest) = (String::new(), text);
-    while let Some((before, after)) = rest.split_once('$').filter(|_| levels > 0) {
+    let mut out = String::new();
+    let mut rest = text;
+    while let Some((before, after)) = rest.split_once('$') {
         out.push_str(before);
         let reference;
         (reference, rest) = match closing_brace(after) {
@@ -93,6 +98,7 @@ fn interpolate_nested(text: &str, look_up: &dyn Fn(&str) -> Option<String>, leve
             rest = after.strip_prefix('$').unwrap_or(after);
             continue;
         }
+
         let (name, modifier) = reference.split_at(name_length(reference));
         // With a colon, an empty value counts as not set.
         let value = look_up(name).filter(|value| !value.is_empty() || !modifier.starts_with(':'));

@@ -22,7 +22,8 @@ pub fn to_line(name: &str) -> String {
 
 /// Replaces the codes in a name by their characters. Other backslashes are kept.
 pub fn from_line(line: &str) -> String {
-    let (mut name, mut rest) = (String::with_capacity(line.len()), line);
+    let mut name = String::with_capacity(line.len());
+    let mut rest = line;
     while let Some(first) = rest.chars().next() {
         let (c, after) = leading_code(rest).unwrap_or((first, &rest[first.len_utf8()..]));
         name.push(c);

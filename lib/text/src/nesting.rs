@@ -3,7 +3,9 @@
 /// Returns the highest number of brackets that are open at the same time. Brackets between quotes in one line do not
 /// count.
 pub fn depth(text: &str, opening: &str, closing: &str) -> usize {
-    let (mut depth, mut deepest, mut quote) = (0usize, 0, None);
+    let mut depth = 0usize;
+    let mut deepest = 0;
+    let mut quote = None;
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
         match (quote, c) {

@@ -29,7 +29,10 @@ pub fn parse(text: &str) -> Vec<(String, String)> {
 pub fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     let mut rest = text;
     std::iter::from_fn(move || {
-        let (line, after) = (!rest.is_empty()).then(|| logical(rest))?;
+        if rest.is_empty() {
+            return None;
+        }
+        let (line, after) = logical(rest);
         rest = after;
         Some(Line { text: line, entry: entry(line) })
     })
@@ -98,7 +101,8 @@ fn physical(text: &str) -> &str {
 }
 
 fn entry(line: &str) -> Option<(String, String)> {
-    let (mut joined, mut rest) = (String::new(), line);
+    let mut joined = String::new();
+    let mut rest = line;
     loop {
         let part = physical(rest);
         rest = &rest[part.len()..];
@@ -112,6 +116,7 @@ fn entry(line: &str) -> Option<(String, String)> {
     if joined.is_empty() || joined.starts_with(['#', '!']) {
         return None;
     }
+
     let mut is_escaped = false;
     let end = joined.find(|c: char| {
         let ends = !is_escaped && (BLANKS.contains(&c) || c == '=' || c == ':');

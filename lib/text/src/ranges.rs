@@ -19,7 +19,8 @@ impl Ranges {
         let number = |text: &str| text.trim().parse::<i32>().ok().filter(|n| *n >= 0).ok_or_else(malformed);
         let range = |part: &str| match part.split_once('-') {
             Some((first, last)) => {
-                let (first, last) = (number(first)?, number(last)?);
+                let first = number(first)?;
+                let last = number(last)?;
                 if first > last {
                     return Err(format!("`{part}` is reversed: use {last}-{first}"));
                 }
@@ -27,8 +28,10 @@ impl Ranges {
             }
             None => number(part).map(|number| number..=number),
         };
+
         let ranges: Vec<RangeInclusive<i32>> = text.split(',').map(range).collect::<Result<_, _>>()?;
-        if ranges.iter().map(|range| i64::from(range.end() - range.start()) + 1).sum::<i64>() > NUMBERS_MAX {
+        let count: i64 = ranges.iter().map(|range| i64::from(range.end() - range.start()) + 1).sum();
+        if count > NUMBERS_MAX {
             return Err(format!("`{text}` names more than {NUMBERS_MAX} {what}"));
         }
         Ok(Self(ranges))

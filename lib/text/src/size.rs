@@ -16,11 +16,14 @@ pub fn parse_bytes(text: &str) -> Result<u64, String> {
     let plain = text.trim();
     let plain = plain.strip_suffix("/s").unwrap_or(plain).trim_end();
     let end = plain.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(plain.len());
-    let (number, unit) = (&plain[..end], plain[end..].trim_start());
+    let number = &plain[..end];
+    let unit = plain[end..].trim_start();
     let factor = factor(unit).ok_or_else(wrong)?;
+
     if let Ok(whole) = number.parse::<u64>() {
         return whole.checked_mul(factor).ok_or_else(wrong);
     }
+
     let (whole, fraction) = number.split_once('.').ok_or_else(wrong)?;
     let is_digits = |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_digit());
     if !is_digits(whole) || !is_digits(fraction) || fraction.len() > 9 || unit.is_empty() {

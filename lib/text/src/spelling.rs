@@ -6,7 +6,8 @@ const MIN_SIMILARITY: f64 = 0.6;
 /// Returns the known name that is most similar to this one, or `None` if no name is similar enough.
 pub fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let likeness = |known: &str| {
-        let (own, other) = (name.to_lowercase(), known.to_lowercase());
+        let own = name.to_lowercase();
+        let other = known.to_lowercase();
         strsim::normalized_damerau_levenshtein(&own, &other)
     };
     let scored = known.filter(|known| *known != name).map(|known| (likeness(known), known));

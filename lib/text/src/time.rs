@@ -56,12 +56,14 @@ pub fn parse_time(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, Ti
     let text = text.trim();
     let unknown = || TimeError::Unknown { text: text.to_owned() };
     let (plain, is_marked) = text.strip_prefix('@').map_or((text, false), |plain| (plain, true));
+
     if let Ok(number) = plain.parse::<u64>() {
-        return match date_in_digits(plain).filter(|_| !is_marked) {
-            Some(date) => Err(TimeError::Ambiguous { text: text.to_owned(), date }),
-            None => i64::try_from(since_1970_ms(number)).map_err(|_| unknown()),
-        };
+        if !is_marked && let Some(date) = date_in_digits(plain) {
+            return Err(TimeError::Ambiguous { text: text.to_owned(), date });
+        }
+        return i64::try_from(since_1970_ms(number)).map_err(|_| unknown());
     }
+
     if plain == "now" {
         return Ok(now.as_millisecond());
     }
@@ -69,6 +71,7 @@ pub fn parse_time(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, Ti
         let at = parse_span(span).and_then(|span| now.checked_sub(span.abs()).ok());
         return at.map(|at| at.as_millisecond().max(0)).ok_or_else(unknown);
     }
+
     if let Ok(timestamp) = plain.parse::<Timestamp>() {
         return Ok(timestamp.as_millisecond());
     }
