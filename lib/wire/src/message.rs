@@ -69,9 +69,8 @@ pub fn encode_request(header: &RequestHeader, request: &RequestKind) -> Result<F
     let mut writer = Writer::with_capacity(SMALL_FRAME_BYTES, false);
     writer.i32(0);
     header.encode(&mut writer);
-    let (key, version) = (header.api_key, header.api_version);
-    let written = messages::write_message(request.message(), version, writer);
-    framed(key, version, written)
+    let written = messages::write_message(request.message(), header.api_version, writer);
+    framed(header.api_key, header.api_version, written)
 }
 
 /// Encodes the body of a request, for [`frame_request`].

@@ -122,6 +122,7 @@ impl FetchRequest {
         let row = api::row_of_version(KEY, version)?;
         let mut reader = Reader::new(body, row.is_flexible(version));
         let reader = &mut reader;
+
         let mut request = Self::default();
         if version < 15 {
             request.replica = NodeId::from_wire(reader.i32()?).map(|id| FetchReplica { id, epoch: None });
@@ -134,6 +135,7 @@ impl FetchRequest {
             request.session_id = reader.i32()?;
             request.session_epoch = reader.i32()?;
         }
+
         request.topics = reader.array(|reader| FetchTopic::decode(version, body, reader))?;
         if version >= 7 {
             request.forgotten = reader.array(|reader| ForgottenTopic::decode(version, body, reader))?;
@@ -141,6 +143,7 @@ impl FetchRequest {
         if version >= 11 {
             request.rack = shared_text(body, reader.string()?);
         }
+
         reader.tags(|tag, field| {
             match tag {
                 0 => request.cluster_id = field.nullable_string()?.map(|id| shared_text(body, id)),
@@ -160,6 +163,7 @@ impl FetchRequest {
         let mut builder = FrameBuilder::new(256);
         let writer = &mut builder.head;
         header.encode(writer);
+
         if version < 15 {
             writer.i32(NodeId::to_wire(self.replica.map(|replica| replica.id)));
         }
@@ -171,6 +175,7 @@ impl FetchRequest {
             writer.i32(self.session_id);
             writer.i32(self.session_epoch);
         }
+
         writer.long_len(Some(self.topics.len()));
         for topic in &self.topics {
             topic.topic.encode(version >= FIRST_BY_ID, (KEY, version), writer)?;
@@ -185,6 +190,7 @@ impl FetchRequest {
                 writer.no_tags();
             }
         }
+
         if version >= 11 {
             writer.string(&self.rack);
         }

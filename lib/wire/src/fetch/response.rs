@@ -235,6 +235,7 @@ impl FetchPartitionResponse {
         if version >= 5 {
             partition.log_start_offset = Offset::from_wire(reader.i64()?);
         }
+
         partition.aborted_transactions = reader.nullable_array(|reader| {
             let producer_id = ProducerId(reader.i64()?);
             let first_offset = Offset(reader.i64()?);
@@ -245,6 +246,7 @@ impl FetchPartitionResponse {
             partition.preferred_read_replica = NodeId::from_wire(reader.i32()?);
         }
         partition.records = reader.nullable_bytes()?.map(|records| frame.slice_ref(records));
+
         reader.tags(|tag, field| {
             match tag {
                 0 => partition.diverging_epoch = EpochEndOffset::decode(field)?,

@@ -121,7 +121,8 @@ pub(super) struct Path {
 impl Path {
     /// Returns the resources that a request names outside of its lists.
     pub(super) fn of_request(request: &RequestKind, version: i16) -> Self {
-        let (mut path, message) = (Self::default(), request.message());
+        let mut path = Self::default();
+        let message = request.message();
         for key in request.key().layout().keys {
             // The type of coordinator has its default in versions without the field.
             let mut is_read = key.role == Role::CoordinatorType;
@@ -135,15 +136,21 @@ impl Path {
 
     /// Adds the resource that an element names. Returns false if it names none.
     pub(super) fn enter(&mut self, element: View<'_>, keys: &[Key], side: Side) -> bool {
-        let (mut resource, mut config_type, mut is_exclusive) = (None, 0, false);
-        let (mut name, mut id) = (None, None);
+        let mut resource = None;
+        let mut config_type = 0;
+        let mut is_exclusive = false;
+        let mut name = None;
+        let mut id = None;
         for key in keys {
             let field = if side == Side::Request { key.in_request } else { key.in_response };
             let value = || Scalar::read(element, field);
             match key.role {
                 _ if field.is_empty() => {}
                 Role::Topic => name = value().into_text(),
-                Role::TopicOrNull => (name, is_exclusive) = (value().into_text(), side == Side::Request),
+                Role::TopicOrNull => {
+                    name = value().into_text();
+                    is_exclusive = side == Side::Request;
+                }
                 Role::TopicId => id = if let Scalar::Id(id) = value() { Some(id) } else { None },
                 Role::Partition => resource = Some(Resource::Partition(value().number() as i32)),
                 Role::Group => resource = value().into_text().map(Resource::Group),
@@ -157,14 +164,19 @@ impl Path {
                 Role::Echo | Role::Code | Role::Message | Role::Unset => {}
             }
         }
+
         if name.is_some() || id.is_some() {
             let topic = TopicKey { name, id: id.unwrap_or_default() };
-            resource = Some(match is_exclusive && topic.name.is_some() != topic.id.is_nil() {
-                true if topic.id.is_nil() => Resource::AmbiguousTopic(TopicRef::Name(StrBytes::default())),
-                true => Resource::AmbiguousTopic(topic.to_ref()),
-                false => Resource::Topic(topic),
+            let has_both_or_neither = topic.name.is_some() != topic.id.is_nil();
+            resource = Some(if !is_exclusive || !has_both_or_neither {
+                Resource::Topic(topic)
+            } else if topic.id.is_nil() {
+                Resource::AmbiguousTopic(TopicRef::Name(StrBytes::default()))
+            } else {
+                Resource::AmbiguousTopic(topic.to_ref())
             });
         }
+
         let is_named = resource.is_some();
         self.resources.extend(resource);
         is_named

@@ -66,7 +66,8 @@ impl RequestKind {
 
 /// Returns true if an item was found.
 fn visit(parent: View<'_>, lists: &[ItemList], path: &mut Path, found: &mut dyn FnMut(&[Resource])) -> bool {
-    let (depth, mut has_items) = (path.resources.len(), false);
+    let depth = path.resources.len();
+    let mut has_items = false;
     for list in lists {
         show_list(parent, list.field, &mut |elements| {
             for element in (0..elements.count()).map(|index| elements.element(index)) {

@@ -50,7 +50,8 @@ impl RequestKind {
 
     /// Returns true if this version has lists of items, and [`Self::take_rejected`] checks the entries of all of them.
     pub fn has_separate_items(&self, version: i16) -> bool {
-        let (mut has_list, mut has_unchecked_list) = (false, false);
+        let mut has_list = false;
+        let mut has_unchecked_list = false;
         for list in self.key().layout().lists {
             self.message().show_field(list.field, &mut |row, _| {
                 has_list |= row.is_in(version);
@@ -62,7 +63,8 @@ impl RequestKind {
 
     /// Removes and returns the items that `check` rejects. It gets them in the order of the request.
     pub fn take_rejected(&mut self, version: i16, level: Level, check: Check<'_>) -> Vec<RejectedItem> {
-        let (path, lists) = (Path::of_request(self, version), self.key().layout().lists);
+        let path = Path::of_request(self, version);
+        let lists = self.key().layout().lists;
         Splitter { level, path, check }.split(&mut Slot::Struct(self.message_mut()), lists)
     }
 }
@@ -128,10 +130,12 @@ impl Splitter<'_> {
         rejected: &mut Vec<RejectedItem>,
     ) {
         let is_checked = list.has(Role::Partition) == (self.level == Level::Partitions);
-        let (depth, mut kept) = (self.path.resources.len(), 0);
+        let depth = self.path.resources.len();
+        let mut kept = 0;
         for position in 0..elements.count() {
             self.path.enter(elements.element(position), list.keys, Side::Request);
             let decision = if is_checked { (self.check)(&self.path.resources) } else { Ok(()) };
+
             let mut is_kept = decision.is_ok();
             match decision {
                 Err(rejection) if list.has(Role::Group) => {
@@ -150,6 +154,7 @@ impl Splitter<'_> {
                     }
                 }
             }
+
             if is_kept {
                 elements.swap_elements(kept, position);
                 kept += 1;

@@ -116,7 +116,8 @@ impl ResponseKind {
 
     /// Returns the error code at the top level. If the API has none, returns that of the first item.
     pub fn leading_error(&self) -> Option<ErrorCode> {
-        let (layout, response) = (self.key().layout(), View::Struct(self.message()));
+        let layout = self.key().layout();
+        let response = View::Struct(self.message());
         let mut code = code_of(response, layout.keys);
         if let (None, Some(list)) = (code, layout.lists.first()) {
             show_list(response, list.results, &mut |results| {
@@ -164,10 +165,12 @@ fn merge(parent: &mut Slot<'_>, items: &[RejectedItem], keeps_positions: bool) {
 
 /// Adds items of one list to its results. They are appended first and moved afterwards, so that each moves only once.
 fn merge_list(results: &mut dyn List, items: &[RejectedItem], keeps_positions: bool) {
-    let (list, count) = (items[0].list, results.count());
+    let list = items[0].list;
+    let count = results.count();
     let mut known: Vec<Option<Resource>> =
         (0..count).map(|index| resource_of(results.element(index), list.keys, Side::Response)).collect();
     let mut order: Vec<usize> = (0..count).collect();
+
     results.set_count(count + items.len());
     for item in items {
         let same =
@@ -178,15 +181,18 @@ fn merge_list(results: &mut dyn List, items: &[RejectedItem], keeps_positions: b
             }
         } else if item.has_error || !list.has(Role::Group) {
             item.write(results.element_mut(known.len()));
-            order.insert(
-                if keeps_positions { item.position.min(order.len()) } else { order.len() },
-                known.len(),
-            );
+            let position = if keeps_positions { item.position.min(order.len()) } else { order.len() };
+            order.insert(position, known.len());
             known.push(item.resource.clone());
         }
     }
     results.set_count(known.len());
-    // Follows each cycle of the permutation. `order` has the index of the result that belongs at each position.
+    reorder(results, order);
+}
+
+/// Sorts the results in place. `order` has the index of the result that belongs at each position.
+fn reorder(results: &mut dyn List, mut order: Vec<usize>) {
+    // Follows each cycle of the permutation.
     for start in 0..order.len() {
         let mut position = start;
         while order[position] != start {

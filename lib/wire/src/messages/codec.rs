@@ -100,7 +100,8 @@ impl Input<'_, '_> {
     }
 
     fn read_fields(&mut self, rows: &[FieldSpec], fields: &mut [&mut dyn Field]) -> Decoded<()> {
-        let (frame, version) = (self.frame, self.version);
+        let frame = self.frame;
+        let version = self.version;
         for (row, field) in rows.iter().zip(&mut *fields) {
             if row.tag.is_none() && row.is_in(version) {
                 self.read(field.slot())?;
@@ -109,6 +110,7 @@ impl Input<'_, '_> {
                 }
             }
         }
+
         self.reader.tags(|tag, reader| {
             match rows.iter().position(|row| row.tag == Some(tag) && row.is_in(version)) {
                 Some(index) => Input { reader, frame, version }.read(fields[index].slot()).map(|()| true),
@@ -177,6 +179,7 @@ impl Output {
                 self.write(value);
             }
         }
+
         if !self.writer.is_flexible() {
             return;
         }
@@ -184,6 +187,7 @@ impl Output {
         if tagged == 0 {
             return;
         }
+
         // The rows are ordered by tag.
         for (row, field) in rows.iter().zip(fields) {
             if let Some(tag) = row.tag

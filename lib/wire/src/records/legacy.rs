@@ -99,9 +99,12 @@ pub(super) fn records(
         }
         codec => Cow::Owned(compression::decompress(codec, value, limit)?),
     };
+
     let mut reader = Reader::new(&messages, false);
     let mut records = Writer::new(false);
-    let (mut first, mut last_offset_delta, mut count) = (None, -1, 0);
+    let mut first = None;
+    let mut last_offset_delta = -1;
+    let mut count = 0;
     while reader.remaining() > 0 {
         let message = read(&mut reader).map_err(malformed(count))?;
         let delta = message.offset.checked_sub(*first.get_or_insert(message.offset));
@@ -118,6 +121,7 @@ pub(super) fn records(
         );
         count += 1;
     }
+
     // Inner offsets are absolute in format 0 and relative in format 1. In both, the last one has the outer offset.
     let base_offset = outer.offset.saturating_sub(last_offset_delta.into());
     if count == 0 || base_offset < 0 {
@@ -130,10 +134,12 @@ pub(super) fn records(
 fn read<'a>(reader: &mut Reader<'a>) -> Decoded<Message<'a>> {
     let offset = reader.i64()?;
     let mut body = Reader::new(reader.bytes()?, false);
-    let (crc, magic) = (body.u32()?, body.i8()?);
+    let crc = body.u32()?;
+    let magic = body.i8()?;
     let attributes = Attributes(i16::from(body.i8()?) & ATTRIBUTE_BITS);
     let timestamp_ms = if magic == 0 { NO_TIMESTAMP } else { body.i64()? };
-    let (key, value) = (body.nullable_bytes()?, body.nullable_bytes()?);
+    let key = body.nullable_bytes()?;
+    let value = body.nullable_bytes()?;
     body.finish()?;
     Ok(Message { offset, crc, magic, attributes, timestamp_ms, key, value })
 }

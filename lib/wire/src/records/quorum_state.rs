@@ -101,9 +101,11 @@ struct FileV1 {
 impl QuorumState {
     /// Encodes the file like Kafka, without a line break at the end.
     pub fn to_json(&self) -> String {
-        let (leader_id, voted_id) = (NodeId::to_wire(self.leader_id), NodeId::to_wire(self.voted_id));
+        let leader_id = NodeId::to_wire(self.leader_id);
+        let voted_id = NodeId::to_wire(self.voted_id);
         let leader_epoch = self.leader_epoch.0;
         let voter = |id: &NodeId| StaticVoter { voter_id: id.0 };
+
         let json = match &self.version {
             QuorumStateVersion::V0 { current_voters } => serde_json::to_string(&FileV0 {
                 cluster_id: String::new(),
@@ -133,6 +135,7 @@ impl QuorumState {
     pub fn parse(text: &str) -> Result<Self, QuorumStateError> {
         let malformed = |error: serde_json::Error| QuorumStateError::Malformed(error.to_string());
         let Versioned { data_version } = serde_json::from_str(text).map_err(malformed)?;
+
         let (leader_id, leader_epoch, voted_id, version) = match data_version {
             0 => {
                 let file: FileV0 = serde_json::from_str(text).map_err(malformed)?;
@@ -156,6 +159,7 @@ impl QuorumState {
             }
             other => return Err(QuorumStateError::Version(other)),
         };
+
         Ok(Self {
             leader_id: NodeId::from_wire(at_least(-1, "leaderId", leader_id)?),
             leader_epoch: LeaderEpoch(at_least(0, "leaderEpoch", leader_epoch)?),

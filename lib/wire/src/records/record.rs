@@ -139,6 +139,7 @@ fn read_record<'a>(reader: &mut Reader<'a>, batch: &BatchHeader) -> Decoded<Reco
     let start = reader.position();
     let length = read_length(reader)?.ok_or(DecodeError::Null { at: start })?;
     let mut body = Reader::new(reader.take(length)?, false);
+
     body.i8()?; // attributes, none defined
     let timestamp_delta = body.varlong()?;
     let offset_delta = body.varint()?;
@@ -149,10 +150,12 @@ fn read_record<'a>(reader: &mut Reader<'a>, batch: &BatchHeader) -> Decoded<Reco
             value: offset_delta.into(),
         });
     }
+
     let key = read_nullable(&mut body)?;
     let value = read_nullable(&mut body)?;
     let headers = read_headers(&mut body)?;
     body.finish()?;
+
     let timestamp_ms = match batch.attributes.timestamp_type() {
         TimestampType::CreateTime => batch.base_timestamp.wrapping_add(timestamp_delta),
         TimestampType::LogAppendTime => batch.max_timestamp,

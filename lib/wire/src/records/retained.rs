@@ -36,8 +36,11 @@ pub fn retain(
 ) -> Result<Vec<u8>, BatchError> {
     let header = &batch.header;
     let base_timestamp = delete_horizon_ms.unwrap_or(header.base_timestamp);
+
     let mut kept = Writer::with_capacity(payload.bytes().len(), false);
-    let (mut at, mut count, mut max_timestamp) = (0, 0, NONE);
+    let mut at = 0;
+    let mut count = 0;
+    let mut max_timestamp = NONE;
     for (index, record) in payload.records().enumerate() {
         let record = record?;
         let bytes = &payload.bytes()[at..at + record.size];
@@ -45,6 +48,7 @@ pub fn retain(
         if !keep(index) {
             continue;
         }
+
         count += 1;
         max_timestamp = max_timestamp.max(record.timestamp_ms);
         if base_timestamp == header.base_timestamp {
@@ -58,11 +62,13 @@ pub fn retain(
     if header.attributes.timestamp_type() == TimestampType::LogAppendTime {
         max_timestamp = header.max_timestamp;
     }
+
     let codec = header.attributes.codec()?;
     let (codec, records) = match compression::compress(codec, kept.as_slice()) {
         Ok(compressed) => (codec, compressed),
         Err(_) => (Codec::None, Cow::Borrowed(kept.as_slice())),
     };
+
     let mut attributes = header.attributes.with_codec(codec);
     if delete_horizon_ms.is_some() {
         attributes = attributes.with_delete_horizon();
