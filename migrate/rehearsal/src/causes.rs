@@ -30,7 +30,11 @@ pub(crate) fn causes<'a>(verdict: &'a Verdict, step: Step, errors: &[&LogError])
 
 /// Returns true if a message contains a ZooKeeper path, or the name of its last node if that is distinctive.
 fn mentions(message: &str, subject: &str) -> bool {
-    let Some((_, name)) = subject.rsplit_once('/').filter(|_| subject.starts_with('/')) else { return false };
+    if !subject.starts_with('/') {
+        return false;
+    }
+    let Some((_, name)) = subject.rsplit_once('/') else { return false };
+
     let is_in_name = |c: char| c.is_alphanumeric() || "-_./%".contains(c);
     let mut words = message.split(|c| !is_in_name(c)).map(|word| word.trim_end_matches('.'));
     words.any(|word| word == subject || word == name && name.contains(['.', '-', '_', '%']))

@@ -89,7 +89,9 @@ pub(crate) fn start_with_kraft(files: &Files, cluster_id: &str) -> String {
     let mut text = PREAMBLE.to_owned();
     for file in files.files.iter().filter(|file| matches!(file.stage, Stage::Kraft | Stage::Finalize)) {
         let role = if file.is_controller { "controller" } else { "broker" };
-        let (node, path, version) = (format!("{role}-{}", file.id), file.path(), &files.version);
+        let node = format!("{role}-{}", file.id);
+        let path = file.path();
+        let version = &files.version;
         text.push_str(&format!(
             "put {node} - migration/{path}\nformat {node} - {cluster_id} {version}\nstart {node}\n"
         ));

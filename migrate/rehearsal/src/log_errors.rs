@@ -131,6 +131,7 @@ impl LogReader {
                 if let Some(cause) = cause(lines.clone()) {
                     message = format!("{message}: {}", shortened(cause));
                 }
+
                 let group = groups.entry(without_numbers(&message)).or_default();
                 if group.first.as_ref().is_none_or(|(first, _)| time < first.as_str()) {
                     group.first = Some((time.to_owned(), message.clone()));
@@ -138,6 +139,7 @@ impl LogReader {
                 *group.counts.entry(message).or_default() += 1;
             }
         }
+
         let classify = |SimilarMessages { first, counts }| {
             let (time, message) = first?;
             let holds = |condition| match condition {
@@ -150,6 +152,7 @@ impl LogReader {
             let harmless = known.map(|(_, _, explanation)| *explanation);
             Some((time, LogError { harmless, message, count: counts.values().sum() }))
         };
+
         let mut errors: Vec<(String, LogError)> = groups.into_values().filter_map(classify).collect();
         errors.sort_by_key(|(time, error)| (error.rank(), time.clone()));
         let dead = if has_failed { dead_threads(logs)? } else { Vec::new() };

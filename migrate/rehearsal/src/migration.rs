@@ -144,17 +144,20 @@ impl<'a> Rehearsal<'a> {
     /// # Errors
     /// A script cannot be started, or the logs of the nodes cannot be read.
     pub async fn run(&mut self, mut progress: impl FnMut(&str)) -> Result<Report<'a>, Error> {
-        let (mut steps, mut logs) = (Vec::new(), LogReader::default());
+        let mut steps = Vec::new();
+        let mut logs = LogReader::default();
         for (script, step, checked) in STEPS {
             let StepResult { duration, failure } = self.processes.run(script, step).await?;
             let log_errors = logs.read_new(&self.processes.directory.logs(), failure.is_some());
             let log_errors = log_errors.map_err(Error::failed("cannot read the logs of the nodes"))?;
+
             let result = if failure.is_none() { "done" } else { "failed" };
             progress(&format!(
                 "{}: {result} after {:.1} s",
                 [script, step].join(" ").trim_end(),
                 duration.as_secs_f64()
             ));
+
             let real: Vec<&LogError> = log_errors.iter().filter(|error| error.harmless.is_none()).collect();
             let causes = failure.is_some().then(|| causes(self.verdict, checked, &real));
             steps.push(StepReport { script, step, duration, failure, log_errors });
@@ -220,6 +223,7 @@ fn write_scripts(directory: &Directory, layout: &Layout, stand_ins: &StandIns) -
     }
     directory.write("functions.sh", functions)?;
     directory.write("start.sh", start_with_zookeeper(brokers, &conditions))?;
+
     let bootstrap = stand_ins.bootstrap.clone();
     let brokers =
         BrokerAccess { command_config: Some(CLIENT_FILE.to_owned()), bootstrap, ..BrokerAccess::default() };
@@ -232,6 +236,7 @@ fn write_scripts(directory: &Directory, layout: &Layout, stand_ins: &StandIns) -
         restart_seconds: None,
         access: &Access { brokers, ..Access::default() },
     };
+
     let back = rollback(&cluster, Stage::Kraft).map_err(Error::failed("there is no way back"))?;
     directory.write("plan.sh", text::script(&plan(&cluster)))?;
     directory.write("rollback.sh", text::script(&back))

@@ -159,7 +159,11 @@ pub(crate) fn check_ports(layout: &Layout, isolation: &Isolation) -> Result<(), 
             source: io::Error::other(format!("the nodes need the ports up to {last}")),
         });
     };
-    for port in (first..=last).filter(|_| !isolation.is_namespace()) {
+    if isolation.is_namespace() {
+        return Ok(());
+    }
+
+    for port in first..=last {
         TcpListener::bind((HOST, port)).map_err(|source| Error::Port { port, source })?;
     }
     Ok(())

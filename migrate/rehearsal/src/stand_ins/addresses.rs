@@ -25,11 +25,13 @@ const MOVED: &str = "moved to this machine";
 /// Moves a node to this machine. `registered` has the endpoints of its registration, which name its listeners if the
 /// file has only a placeholder.
 pub(super) fn localize(node: &mut Node, registered: &[String], layout: &mut Layout) {
-    let (id, role) = (node.id, if node.is_controller { "controller" } else { "broker" });
+    let id = node.id;
+    let role = if node.is_controller { "controller" } else { "broker" };
     if !node.is_controller {
         node.file.remove("controller.listener.names", "the files of the phases set it");
         node.file.values.entry("listeners".to_owned()).or_insert_with(|| "PLAINTEXT://:9092".to_owned());
     }
+
     let voter_listener =
         node.effective().list("controller.listener.names").first().map(|name| name.to_uppercase());
     for layer in node.layers() {
@@ -47,13 +49,18 @@ pub(super) fn localize(node: &mut Node, registered: &[String], layout: &mut Layo
         }
         adapt_limits(layer);
     }
+
     remove_misplaced(&mut node.file, &["listeners", "advertised.listeners", "log.dirs", "zookeeper.connect"]);
     remove_misplaced(&mut node.dynamic, &LISTENER_KEYS);
-    let count =
-        node.file.get("log.dirs").filter(|_| !node.is_controller).map_or(1, |list| list.split(',').count());
+
+    let count = match node.file.get("log.dirs") {
+        Some(list) if !node.is_controller => list.split(',').count(),
+        _ => 1,
+    };
     let suffix = |index: usize| if index == 1 { String::new() } else { format!("-{index}") };
     let directories = (1..=count).map(|index| format!("{}/{role}-{id}/data{}", layout.home, suffix(index)));
     node.file.set("log.dirs", &directories.collect::<Vec<_>>().join(","), MOVED);
+
     node.file.set("zookeeper.connect", &layout.zookeeper(), MOVED);
     node.file.values.entry(CLEANER_BUFFER.to_owned()).or_insert_with(|| CLEANER_BUFFER_BYTES.to_string());
 }

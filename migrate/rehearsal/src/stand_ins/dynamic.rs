@@ -38,6 +38,7 @@ pub(super) fn read(path: &str, data: &[u8], secrets: &EncoderSecrets) -> Option<
         clear: BTreeSet::new(),
         unreadable: Map::new(),
     };
+
     for (key, value) in document.get("config")?.as_object()?.clone() {
         let text = match value {
             Value::String(text) => text,
@@ -50,6 +51,7 @@ pub(super) fn read(path: &str, data: &[u8], secrets: &EncoderSecrets) -> Option<
                 continue;
             }
         };
+
         let plain = match is_password(&key).then(|| decrypt(&text, &secrets.secrets)) {
             None => text,
             Some(Ok(plain)) => plain,

@@ -32,6 +32,7 @@ pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bo
                 node.file.values.entry(key).or_default();
             }
         }
+
         for layer in node.layers() {
             let unusable = |key: &str| replace_all || layer.get(key).and_then(reduced).is_none();
             replaced.extend(layer.keys(|key| key.ends_with(JAAS) && unusable(key)));
@@ -41,6 +42,7 @@ pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bo
                 .extend(handlers.filter_map(|key| Some(format!("{}{JAAS}", key.rsplit_once("sasl.")?.0))));
         }
     }
+
     let mut has_scram = false;
     for layer in nodes.iter_mut().flat_map(Node::layers) {
         for key in layer.keys(|key| replaced.contains(key)) {
@@ -75,10 +77,14 @@ pub(super) fn reduce(layer: &mut Layer) {
 
 /// Returns a PLAIN or SCRAM login with only its users and passwords, and true if it had no other options.
 fn reduced(login: &str) -> Option<(String, bool)> {
-    let entry = jaas::parse(login).ok().filter(|_| !has_placeholder(login))?;
+    let entry = jaas::parse(login).ok()?;
+    if has_placeholder(login) {
+        return None;
+    }
     let module = [PLAIN_MODULE, SCRAM_MODULE]
         .into_iter()
         .find(|class| class.rsplit('.').next() == Some(&entry.module))?;
+
     let is_kept =
         |name: &str| ["username", "password", "tokenauth"].contains(&name) || name.starts_with("user_");
     let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
@@ -120,10 +126,12 @@ fn required_logins(node: &Node) -> Vec<String> {
 
 /// Replaces other mechanisms by PLAIN. Returns the keys of the logins that the node now uses to connect to others.
 fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
-    let (listeners, settings) = (sasl_listeners(node), node.effective());
+    let listeners = sasl_listeners(node);
+    let settings = node.effective();
     let between = settings.inter_broker_listener();
     let controller = settings.list("controller.listener.names").first().copied();
     let uses_sasl = |name: &str| listeners.iter().any(|listener| listener.eq_ignore_ascii_case(name));
+
     // Kafka's default is Kerberos.
     let defaults = [
         (ENABLED, listeners.iter().any(|name| settings.listener_setting(name, ENABLED).is_none())),
@@ -133,6 +141,7 @@ fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
     for (key, _) in defaults.into_iter().filter(|(key, is_used)| *is_used && settings.get(key).is_none()) {
         node.file.values.insert(key.to_owned(), "GSSAPI".to_owned());
     }
+
     for layer in node.layers() {
         for key in layer.keys(|key| [ENABLED, INTER_BROKER, CONTROLLER].contains(&keys::base_name(key))) {
             let given =
@@ -146,6 +155,7 @@ fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
             layer.set(&key, &local, "PLAIN replaces the mechanisms that need another service");
         }
     }
+
     let is_replaced =
         |key: &str| node.file.changes.contains_key(key) || node.dynamic.changes.contains_key(key);
     let outgoing = [(INTER_BROKER, Some(between)), (CONTROLLER, controller)].into_iter();

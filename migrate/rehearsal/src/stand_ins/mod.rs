@@ -210,7 +210,8 @@ fn read_dynamic_configs(
     nodes: &mut [Node],
     secrets: &BTreeMap<i32, EncoderSecrets>,
 ) -> (BTreeMap<String, StoredConfig>, Vec<Layer>) {
-    let (mut stored, mut without_file) = (BTreeMap::new(), Vec::new());
+    let mut stored = BTreeMap::new();
+    let mut without_file = Vec::new();
     let first = nodes[0].id;
     for name in original.tree.children("/config/brokers") {
         let path = format!("/config/brokers/{name}");
@@ -218,6 +219,7 @@ fn read_dynamic_configs(
         let secrets = &secrets[&owner.as_ref().map_or(first, |node| node.id)];
         let data = original.tree.get(&path).and_then(|node| node.data.as_deref()).unwrap_or_default();
         let Some((layer, config)) = dynamic::read(&path, data, secrets) else { continue };
+
         stored.insert(path, config);
         match owner {
             Some(node) => node.dynamic = layer,

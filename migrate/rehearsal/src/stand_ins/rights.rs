@@ -39,16 +39,19 @@ pub(super) fn transfer(
         .filter(|(node, _)| node.is_controller != has_brokers && has_generated_identity(node))
         .map(|(_, principal)| principal.as_deref())
         .collect();
+
     let is_known = principals.iter().all(Option::is_some);
     let acls = ClusterAcls::of(model);
     let allowed = acls.as_ref().map(ClusterAcls::allowed_principals).unwrap_or_default();
     let has_no_acls = acls.as_ref().is_some_and(ClusterAcls::is_empty);
+
     let mut needs_acl = false;
     for (node, principal) in nodes.iter_mut().zip(principals) {
         let settings = node.effective();
         if !has_authorizer(&settings) {
             continue;
         }
+
         // A broker that works without an ACL and without the default for everyone must be a super user.
         let is_super = |name: &str| is_super_user(&settings, name) == Some(true);
         let must_be_super = allowed.iter().all(|name| is_super(name))
@@ -57,6 +60,7 @@ pub(super) fn transfer(
         let had_acl = |name: &Option<&str>| {
             name.map_or(!allowed.is_empty(), |name| allowed.contains(name) || allowed.contains("User:*"))
         };
+
         if !replaced.is_empty() && replaced.iter().all(was_super) {
             node.add_super_user(
                 &generated,
@@ -65,6 +69,7 @@ pub(super) fn transfer(
         } else if !replaced.is_empty() && !has_no_acls && !node.is_controller {
             needs_acl |= replaced.iter().all(|name| was_super(name) || had_acl(name));
         }
+
         if principal.is_none() || !is_known && has_generated_identity(node) {
             let change = "unknown, so the files of the phases do not make the node a super user";
             node.file.set(DECLARED_PRINCIPAL, "unknown", change);
@@ -72,6 +77,7 @@ pub(super) fn transfer(
             node.file.set(DECLARED_PRINCIPAL, &generated, "the generated identity");
         }
     }
+
     if needs_acl { zookeeper::allow_cluster_action(tree, &generated, replacements) } else { Ok(()) }
 }
 

@@ -49,6 +49,7 @@ impl Roster {
         for id in known.difference(&running) {
             replacements.add(SOURCE, &format!("broker {id}"), "not registered, so it gets no stand-in");
         }
+
         let mut nodes = Vec::new();
         for id in &running {
             let rack = model.brokers.get(&id.to_string()).and_then(|node| node.as_ref().ok()?.rack.clone());
@@ -66,6 +67,7 @@ impl Roster {
                 }
                 (None, None) => Layer { values: minimal_settings(running.len()), ..Layer::default() },
             };
+
             file.values.insert("broker.id".to_owned(), id.to_string());
             if !brokers.contains_key(id) {
                 file.values.insert("broker.id.generation.enable".to_owned(), "false".to_owned());
@@ -76,6 +78,7 @@ impl Roster {
         if nodes.is_empty() {
             return Err(Error::NoBroker);
         }
+
         let leftover = model.leftover_brokers.keys().filter_map(|name| name.parse().ok());
         let taken = known.iter().chain(&running).copied().chain(leftover).collect();
         let controllers = controller_ids(voters, &planned, &taken);
@@ -94,7 +97,8 @@ type FilesById<'a> = BTreeMap<i32, &'a Properties>;
 
 /// Returns the files of the brokers and of the controllers.
 fn files_by_id<'a>(files: &'a [Properties], model: &Model) -> Result<(FilesById<'a>, FilesById<'a>), Error> {
-    let (mut brokers, mut controllers) = (FilesById::new(), FilesById::new());
+    let mut brokers = FilesById::new();
+    let mut controllers = FilesById::new();
     for file in files {
         let id = broker_id(file, Some(model))
             .ok_or_else(|| Error::Files(format!("{} has no broker.id", file.name)))?;
@@ -103,6 +107,7 @@ fn files_by_id<'a>(files: &'a [Properties], model: &Model) -> Result<(FilesById<
             return Err(Error::Files(format!("{} and {} have the same id {id}", other.name, file.name)));
         }
     }
+
     if brokers.is_empty() && !files.is_empty() {
         return Err(Error::Files("none of the files belongs to a broker".to_owned()));
     }

@@ -59,10 +59,12 @@ pub(super) fn adapt(
     replace_all: bool,
 ) -> Result<Vec<GeneratedFile>, Error> {
     let stores = find_stores(nodes);
-    let contents: Vec<Option<Vec<Vec<u8>>>> = stores
-        .iter()
-        .map(|store| store.read(nodes).filter(|_| !(replace_all && store.is_keystore())))
-        .collect();
+    let usable_content = |store: &Store| {
+        let content = store.read(nodes);
+        if replace_all && store.is_keystore() { None } else { content }
+    };
+    let contents: Vec<Option<Vec<Vec<u8>>>> = stores.iter().map(usable_content).collect();
+
     let keystores = || stores.iter().zip(&contents).filter(|(store, _)| store.is_keystore());
     if keystores().any(|(_, content)| content.is_some()) {
         nodes.iter_mut().for_each(skip_host_check);
@@ -70,6 +72,7 @@ pub(super) fn adapt(
     if keystores().any(|(_, content)| content.is_none()) {
         nodes.iter_mut().for_each(accept_generated_key);
     }
+
     let mut files = Vec::new();
     if contents.iter().any(Option::is_none) {
         let trusted: BTreeSet<&Vec<u8>> = contents.iter().flatten().flatten().collect();
@@ -83,6 +86,7 @@ pub(super) fn adapt(
             files.extend(content.map(|content| (path, content)));
         }
     }
+
     nodes.iter_mut().flat_map(Node::layers).for_each(make_paths_absolute);
     Ok(files)
 }
@@ -137,12 +141,14 @@ impl Store {
 
     /// Returns the prefixes of the TLS listeners whose file has no store of this kind for them alone.
     fn inheriting_listeners(&self, nodes: &[Node]) -> BTreeSet<String> {
-        let (node, settings) = (&nodes[self.node], nodes[self.node].effective());
+        let node = &nodes[self.node];
+        let settings = node.effective();
         let bound = settings.bound_listeners().into_iter().map(|listener| listener.name);
         let names =
             bound.chain([settings.inter_broker_listener()]).chain(settings.list("controller.listener.names"));
         let secured =
             names.filter(|name| settings.protocol(name).is_some_and(|protocol| protocol.ends_with("SSL")));
+
         let has_own = |prefix: &String| {
             [self.keys.location, self.keys.inline[0]]
                 .iter()
@@ -153,8 +159,9 @@ impl Store {
 
     /// Returns the value of a setting for this store: the dynamic one, that of the listener, or that of the node.
     fn get<'a>(&self, nodes: &'a [Node], name: &str) -> Option<&'a str> {
-        let (node, own) = (&nodes[self.node], format!("{}{name}", self.prefix));
-        let dynamic = node.dynamic.get(&own).filter(|_| self.is_dynamic);
+        let node = &nodes[self.node];
+        let own = format!("{}{name}", self.prefix);
+        let dynamic = if self.is_dynamic { node.dynamic.get(&own) } else { None };
         dynamic
             .or_else(|| node.file.get(&own))
             .or_else(|| node.file.get(name))
@@ -211,29 +218,35 @@ impl Store {
                 vec![certificates.trusted_pem()],
             )
         };
+
         let is_inline = self.is_inline(nodes);
         let format = self.get(nodes, self.keys.format).unwrap_or("JKS").to_uppercase();
         let password = self.get(nodes, self.keys.password).unwrap_or(generated_password).to_owned();
         let has_key_password = self.is_keystore() && self.get(nodes, KEY_PASSWORD).is_some();
         let key = |name: &str| format!("{}{name}", self.prefix);
+
         if has_key_password && (is_inline || format == "PEM") {
             self.remove_key_password(&mut nodes[self.node]);
         }
+
         // A new password for all listeners would reach those with a PEM store, which Kafka rejects.
         let password_prefixes = match self.get(nodes, self.keys.password) {
             Some(_) => BTreeSet::new(),
             None if self.prefix.is_empty() => self.inheriting_listeners(nodes),
             None => [self.prefix.clone()].into(),
         };
+
         let layer = self.layer(nodes);
         if is_inline {
             self.keys.inline.iter().zip(&texts).for_each(|(name, text)| layer.set(&key(name), text, change));
             return Ok(None);
         }
+
         layer.set(&key(self.keys.location), path, change);
         if format == "PEM" {
             return Ok(Some(texts.concat().into_bytes()));
         }
+
         if !["JKS", "PKCS12"].contains(&format.as_str()) {
             layer.set(&key(self.keys.format), "PKCS12", "type of the generated store");
         }
@@ -247,6 +260,7 @@ impl Store {
         if has_key_password {
             layer.set(&key(KEY_PASSWORD), &password, "password of the generated store");
         }
+
         let content = if self.is_keystore() {
             certificates.keystore(&password)
         } else {

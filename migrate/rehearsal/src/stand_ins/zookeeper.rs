@@ -57,11 +57,13 @@ pub(super) fn copy(
             replacements.add(SOURCE, &path, "removed: the migration does not read it");
         }
     }
+
     // An export without stats does not show that these nodes belong to sessions.
     model.brokers.keys().for_each(|name| tree.remove(&format!("/brokers/ids/{name}")));
     if tree.get("/controller").is_some_and(|node| !node.stat.is_persistent()) {
         tree.remove("/controller");
     }
+
     for (name, registration) in &model.leftover_brokers {
         let path = format!("/brokers/ids/{name}");
         let data = registration
@@ -71,6 +73,7 @@ pub(super) fn copy(
         put(&mut tree, &path, &data)?;
         replacements.add(SOURCE, &path, "moved to this machine; no broker runs there");
     }
+
     for name in model.configs.topics.keys() {
         edit(&mut tree, &format!("/config/topics/{name}"), |document| {
             adapt_topic(name, document, replacements)
