@@ -58,7 +58,8 @@ pub fn all() -> impl Iterator<Item = Bug> {
     TABLE.lines().skip(1).map(|row| {
         let mut cells = row.split('\t');
         let mut text = || cells.next().expect("a row has a cell for each column");
-        let (issues, harm) = (text(), text());
+        let issues = text();
+        let harm = text();
         let fixes = LINES.map(|_| match text() {
             "ok" | "n/a" => Fix::Never,
             "-" => Fix::Missing,
