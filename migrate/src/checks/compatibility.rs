@@ -53,15 +53,16 @@ fn ignored_by_kafka_3(facts: &Facts<'_>) -> Vec<Symptom> {
         Some(_) => Severity::Error,
         None => Severity::Warning,
     };
+
     let mut found = Vec::new();
     for node in facts.broker_files() {
         let has_old_address = !kafka2::listener_replacements(node).is_empty();
-        let keys = kafka2::ADDRESS_KEYS
-            .into_iter()
-            .filter(|_| has_old_address)
-            .chain(kafka2::QUOTA_KEYS.map(|(key, _)| key));
+        let address_keys: &[&str] = if has_old_address { &kafka2::ADDRESS_KEYS } else { &[] };
+        let keys = address_keys.iter().copied().chain(kafka2::QUOTA_KEYS.map(|(key, _)| key));
         let set: Vec<&str> = keys.filter(|key| node.get(key).is_some()).collect();
-        found.extend((!set.is_empty()).then(|| Symptom::of(&node.name, some(set)).at(severity)));
+        if !set.is_empty() {
+            found.push(Symptom::of(&node.name, some(set)).at(severity));
+        }
     }
     found
 }

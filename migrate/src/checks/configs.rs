@@ -171,13 +171,16 @@ fn controller_secrets(facts: &Facts<'_>) -> Vec<(String, EncoderSecret)> {
         Some(secret) => (node.name.clone(), EncoderSecret::Known(Secret::new(secret))),
     };
     let brokers = || facts.broker_files().filter(|node| !node.is_kraft());
+
     let mut secrets: Vec<_> = migrating_controllers(facts).map(of_node).collect();
     if secrets.is_empty() {
         secrets.extend(brokers().filter(|node| node.get(ENCODER_SECRET).is_some()).map(of_node));
     }
     if secrets.is_empty() {
-        let first = brokers().next().filter(|_| facts.settings.password_secret.is_none());
-        secrets.push(first.map_or_else(|| ("--password-encoder-secret".to_owned(), specified()), of_node));
+        secrets.push(match brokers().next() {
+            Some(first) if facts.settings.password_secret.is_none() => of_node(first),
+            _ => ("--password-encoder-secret".to_owned(), specified()),
+        });
     }
     secrets
 }
@@ -217,7 +220,6 @@ fn clear_passwords(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn quotas(facts: &Facts<'_>) -> Vec<Symptom> {
     let configs = &facts.model().configs;
-    let mut found = Vec::new();
     let single = [
         ("/config/users", &configs.users, false),
         ("/config/clients", &configs.clients, false),
@@ -229,13 +231,15 @@ fn quotas(facts: &Facts<'_>) -> Vec<Symptom> {
     let pairs = configs.user_clients.iter().map(|((user, client), config)| {
         (format!("/config/users/{user}/clients/{client}"), config, false, false)
     });
+
+    let mut found = Vec::new();
     for (path, config, is_ip, may_have_scram) in nodes.chain(pairs) {
         match config {
             Err(unreadable) => found.push(Symptom::of(&path, &unreadable.why)),
             Ok(config) => {
                 for (key, value) in config {
                     let is_credential = may_have_scram && is_mechanism(key);
-                    if let Some(why) = quota_problem(key, value, is_ip).filter(|_| !is_credential) {
+                    if !is_credential && let Some(why) = quota_problem(key, value, is_ip) {
                         found.push(Symptom::of(&path, why));
                     }
                 }

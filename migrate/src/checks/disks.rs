@@ -196,7 +196,7 @@ fn other_id(facts: &Facts<'_>) -> Vec<Symptom> {
     let topics = &facts.model().topics;
     let is_odd = |dir: &PartitionDir| {
         let known = topics.get(&dir.topic).and_then(|topic| topic.as_ref().ok()?.id);
-        let own = dir.topic_id.as_ref().filter(|_| dir.used_as == Use::Replica);
+        let own = if dir.used_as == Use::Replica { dir.topic_id.as_ref() } else { None };
         known.zip(own).is_some_and(|(known, own)| known.to_string() != *own)
     };
     brokers(facts).filter_map(|disk| dirs(disk, is_odd)).collect()
@@ -229,6 +229,7 @@ fn unassigned(facts: &Facts<'_>) -> Vec<Symptom> {
 fn meta(facts: &Facts<'_>) -> Vec<Symptom> {
     let wanted = cluster_id(facts);
     let ids: BTreeSet<i32> = brokers(facts).filter_map(|disk| disk.meta.as_ref()?.node).collect();
+
     let mut found = Vec::new();
     for disk in brokers(facts) {
         let mut add = |evidence: String| found.push(Symptom::of(disk.path.display().to_string(), evidence));
@@ -236,6 +237,7 @@ fn meta(facts: &Facts<'_>) -> Vec<Symptom> {
             add("has no meta.properties".to_owned());
             continue;
         };
+
         if meta.version != Some(0) {
             let version = meta.version.map_or("none".to_owned(), |version| version.to_string());
             add(format!("version {version}, but a rollback to ZooKeeper requires 0"));
@@ -246,6 +248,7 @@ fn meta(facts: &Facts<'_>) -> Vec<Symptom> {
             add(format!("of cluster {id}, not {wanted}"));
         }
     }
+
     if ids.len() > 1 {
         found.push(Symptom::of("log directories", format!("of different brokers: {}", some(ids))));
     }

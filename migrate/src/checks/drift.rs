@@ -95,21 +95,25 @@ impl<'a> NodeConfigs<'a> {
         let own = |files: &[Properties]| -> Vec<Properties> {
             files.iter().filter(|file| broker_id(file, model) == Some(id)).map(as_read).collect()
         };
+
         let mut phases = own(facts.properties);
         phases.sort_by_key(|file| (file.is_kraft(), file.is_true(FLAG) == file.is_broker()));
         // The input file of a controller is incomplete.
         let sources: Vec<Properties> = own(facts.sources).into_iter().filter(Properties::is_broker).collect();
+
         let secrets = encoder_secrets(facts.properties, facts.settings.password_secret.as_ref());
         let stored = model.map(|model| DynamicConfig::of(model, Some(id), &secrets)).unwrap_or_default();
         let reported = node.and_then(|node| node.running.as_ref());
         let of_broker = reported.into_iter().flat_map(|running| running.dynamic.clone());
         let dynamic =
             of_broker.chain(stored.entries().map(|(key, value)| (key.to_owned(), value.to_owned())));
+
         let mut running = reported.map(|running| as_read(&running.file));
         let protocol = node.and_then(|node| node.settings.as_ref()?.get(PROTOCOL_VERSION));
         if let (Some(running), Some(protocol), Some((3, 9))) = (&mut running, protocol, line) {
             running.set(PROTOCOL_VERSION, protocol, None);
         }
+
         Self {
             id,
             first_phase: sources.len(),
@@ -128,24 +132,28 @@ impl Drift {
         if facts.is_migration_over() {
             return Self::default();
         }
+
         let model = facts.zookeeper.map(|(_, model)| model);
         let ids: BTreeSet<i32> = facts.properties.iter().filter_map(|file| broker_id(file, model)).collect();
-        let (controllers, software) = (controller_principals(facts), Software::of(facts));
+        let controllers = controller_principals(facts);
+        let software = Software::of(facts);
+
         let mut drift = Self::default();
         // Settings that come from the brokers need no comparison with them.
-        for id in ids.iter().filter(|_| !facts.has_live_properties) {
-            let configs = NodeConfigs::of(facts, *id, &software);
-            drift.compare(
-                &configs,
-                &IntendedChanges { dynamic: &configs.dynamic, controllers: controllers.as_ref() },
-            );
-            drift
-                .not_compared
-                .extend(configs.running.as_ref().and_then(|_| unverified_login(&configs.files[0])));
-            if configs.running.is_none() && configs.files[0].is_broker() {
-                drift.compare_with_zookeeper(facts, &configs);
+        if !facts.has_live_properties {
+            for id in &ids {
+                let configs = NodeConfigs::of(facts, *id, &software);
+                let intended =
+                    IntendedChanges { dynamic: &configs.dynamic, controllers: controllers.as_ref() };
+                drift.compare(&configs, &intended);
+                if configs.running.is_some() {
+                    drift.not_compared.extend(unverified_login(&configs.files[0]));
+                } else if configs.files[0].is_broker() {
+                    drift.compare_with_zookeeper(facts, &configs);
+                }
             }
         }
+
         for file in facts.installed {
             match broker_id(file, model) {
                 Some(id) if ids.contains(&id) => {}
@@ -159,7 +167,8 @@ impl Drift {
     }
 
     fn compare(&mut self, configs: &NodeConfigs<'_>, intended: &IntendedChanges<'_>) {
-        let (mut reported, mut unknown) = (BTreeSet::new(), BTreeSet::new());
+        let mut reported = BTreeSet::new();
+        let mut unknown = BTreeSet::new();
         let mut report = |file: &Properties, comparison: Comparison, place: &str| -> Vec<Symptom> {
             let new = comparison
                 .differences
@@ -167,6 +176,7 @@ impl Drift {
                 .filter(|difference| reported.insert(difference.key.clone()));
             new.map(|difference| Symptom::of(&file.name, difference.describe(place))).collect()
         };
+
         for file in &configs.files {
             if let Some(running) = &configs.running {
                 let mut comparison = compare([file, running], intended);
@@ -184,10 +194,12 @@ impl Drift {
                 ));
             }
         }
+
         for pair in configs.files[configs.first_phase..].windows(2) {
             let comparison = compare([&pair[1], &pair[0]], intended);
             self.between_phases.extend(report(&pair[1], comparison, &format!("in {}", pair[0].name)));
         }
+
         unknown.retain(|key| configs.installed.is_none() && !reported.contains(key));
         if !unknown.is_empty() {
             let evidence =
@@ -200,17 +212,20 @@ impl Drift {
     fn compare_with_zookeeper(&mut self, facts: &Facts<'_>, configs: &NodeConfigs<'_>) {
         const FIX: &str =
             "specify the brokers with -b or -c, and a user that has DescribeConfigs on the cluster";
-        let (id, file) = (configs.id, &configs.files[0]);
+        let id = configs.id;
+        let file = &configs.files[0];
         let is_registered = facts.zookeeper.is_some_and(|(_, model)| registered(model).contains(&id));
         if configs.node.is_some() || facts.has_asked_brokers && is_registered {
             let symptom = Symptom::of(format!("broker {id}"), "did not report its settings");
             self.not_compared.push(symptom.at(Severity::Error).with_fix(FIX));
         }
+
         let Some((tree, model)) = facts.zookeeper else { return };
         let effective = EffectiveConfig::of(file, &configs.stored, NodeMode::ZooKeeper).running;
         let differences = differences_from_registration(&effective, id, tree, model);
-        self.from_cluster
-            .extend((!differences.is_empty()).then(|| Symptom::of(&file.name, some(differences))));
+        if !differences.is_empty() {
+            self.from_cluster.push(Symptom::of(&file.name, some(differences)));
+        }
         self.from_cluster.extend(acls_without_authorizer(file, model));
     }
 }

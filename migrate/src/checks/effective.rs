@@ -147,7 +147,7 @@ pub(super) fn configured_nodes<'a>(facts: &Facts<'a>) -> Vec<ConfiguredNode<'a>>
     let model = facts.zookeeper.map(|(_, model)| model);
     let secrets = encoder_secrets(facts.properties, facts.settings.password_secret.as_ref());
     let node = |file: &'a Properties| {
-        let id = broker_id(file, model).filter(|_| file.is_broker());
+        let id = if file.is_broker() { broker_id(file, model) } else { None };
         let dynamic = model.map(|model| DynamicConfig::of(model, id, &secrets)).unwrap_or_default();
         let [zookeeper, kraft] =
             [NodeMode::ZooKeeper, NodeMode::Kraft].map(|mode| EffectiveConfig::of(file, &dynamic, mode));
@@ -181,16 +181,21 @@ fn not_compared(facts: &Facts<'_>, is_wanted: fn(&str) -> bool) -> Vec<Symptom> 
 
 /// Describes a setting that is known to differ. Shows no secret.
 fn change(key: &str, before: &Properties, after: &Properties) -> Option<String> {
-    let (old, new) = (value_of(before, key), value_of(after, key));
+    let old = value_of(before, key);
+    let new = value_of(after, key);
     if is_same(old.as_deref(), new.as_deref()) != Some(false) {
         return None;
     }
+
     let shown =
         |value: Option<String>| value.filter(|value| !value.is_empty()).unwrap_or("not set".to_owned());
-    Some(match keys::is_known(key) && !is_secret(key) && !key.ends_with(".url") {
-        true => format!("{key} changes from {} to {}", shown(old), shown(new)),
-        false if new.is_none() => format!("{key} disappears"),
-        false => format!("{key} changes"),
+    let may_show_values = keys::is_known(key) && !is_secret(key) && !key.ends_with(".url");
+    Some(if may_show_values {
+        format!("{key} changes from {} to {}", shown(old), shown(new))
+    } else if new.is_none() {
+        format!("{key} disappears")
+    } else {
+        format!("{key} changes")
     })
 }
 
@@ -209,6 +214,7 @@ fn dynamic_listeners(facts: &Facts<'_>) -> Vec<Symptom> {
                 .iter()
                 .any(|own| own.is_named(now.name) && is_moved(own.host, own.port))
         });
+
         if let Some(name) = unmapped_controller_listener(facts, &node) {
             let evidence = format!(
                 "the dynamic {PROTOCOL_MAP} lacks {name}: the broker does not start in migration mode"
@@ -349,6 +355,7 @@ fn unresolved_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
                 consequence,
             ))
         });
+
     let mut found = Vec::new();
     for (subject, value, severity, consequence) in
         files.chain(dynamic).filter(|(_, value, ..)| !has_placeholder(value))

@@ -59,22 +59,27 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
             add("does not answer".to_owned());
             continue;
         }
+
         if number("zk_avg_latency") > SLOW_MS {
             add(format!("average latency of {} ms", number("zk_avg_latency")));
         }
         if number("zk_outstanding_requests") > MANY_WAITING {
             add(format!("{} outstanding requests", number("zk_outstanding_requests")));
         }
-        let (elections, up_ms) = (number("zk_cnt_election_time"), number("zk_uptime"));
+
+        let elections = number("zk_cnt_election_time");
+        let up_ms = number("zk_uptime");
         // The election at startup does not count.
         let hours = (up_ms / HOUR_MS).max(1.0);
         if (elections - 1.0) / hours > ELECTIONS_PER_HOUR {
             add(format!("{elections} elections in {hours:.0} hours"));
         }
     }
+
     let all = facts.zk_servers.len();
     let up = facts.zk_servers.iter().filter(|server| !server.version.is_empty()).count();
-    if up <= all / 2 + 1 {
+    let majority = all / 2 + 1;
+    if up <= majority {
         let evidence = format!("{up} of {all} servers answer: the next failure stops the ensemble");
         found.push(Symptom::of("ensemble", evidence));
     }

@@ -132,22 +132,24 @@ fn principals_of_other_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn unreachable_nodes(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
-    let mut reach: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let mut secured: BTreeSet<String> = BTreeSet::new();
     let of_anyone = |node: &Node| {
         tree.acl(node).iter().filter(|acl| acl.scheme == "world").fold(0, |all, acl| all | acl.perms)
     };
     let restricted = tree.select(|node| of_anyone(node) & READ_WRITE != READ_WRITE);
+
+    let mut writable_by: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    let mut secured: BTreeSet<String> = BTreeSet::new();
     for (path, node) in restricted.filter(|(path, _)| !path.starts_with("/zookeeper")) {
-        let (acl, open) = (tree.acl(node), of_anyone(node));
-        for acl in acl.iter().filter(|acl| acl.scheme != "world") {
+        let open = of_anyone(node);
+        for acl in tree.acl(node).iter().filter(|acl| acl.scheme != "world") {
             if (acl.perms | open) & READ_WRITE == READ_WRITE {
-                reach.entry(format!("{}:{}", acl.scheme, acl.id)).or_default().insert(path.clone());
+                writable_by.entry(format!("{}:{}", acl.scheme, acl.id)).or_default().insert(path.clone());
             }
         }
         secured.insert(path);
     }
-    let Some((best, paths)) = reach.into_iter().max_by_key(|(_, paths)| paths.len()) else {
+
+    let Some((best, paths)) = writable_by.into_iter().max_by_key(|(_, paths)| paths.len()) else {
         let evidence = "no identity may write to them";
         return (!secured.is_empty()).then(|| Symptom::of(some(secured), evidence)).into_iter().collect();
     };
@@ -155,6 +157,7 @@ fn unreachable_nodes(facts: &Facts<'_>) -> Vec<Symptom> {
     if lacking.is_empty() {
         return Vec::new();
     }
+
     let evidence = format!("{best} may write to {} secured nodes, but not to these", paths.len());
     vec![Symptom::of(some(lacking), evidence)]
 }

@@ -91,6 +91,7 @@ fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
     let blocking: BTreeSet<String> =
         sync_problems(facts.model()).into_iter().map(|problem| problem.path).collect();
     let nodes = facts.model().unknown_nodes.iter();
+
     let symptom = |node: &UnknownNode| {
         let of = |evidence: &str| Symptom::of(node.path(), evidence);
         Some(match node.effect {
@@ -114,6 +115,7 @@ fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
             }
         })
     };
+
     nodes
         .filter(|node| !stops_election(node) && !blocking.contains(&node.path()))
         .filter_map(symptom)

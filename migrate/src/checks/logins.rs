@@ -85,7 +85,9 @@ fn rejected_user(model: &Model, mechanism: &str, login: &str) -> Option<String> 
     let entry = jaas::parse(login)
         .ok()
         .filter(|entry| !has_placeholder(login) && entry.option("tokenauth").is_none())?;
-    let (user, password) = (entry.option("username")?, entry.option("password")?);
+    let user = entry.option("username")?;
+    let password = entry.option("password")?;
+
     let users = &model.configs.users;
     let Some((_, config)) = users.iter().find(|(name, _)| url_decode(name).as_deref() == Some(user)) else {
         // Without any such credential, the users were not read or a plugin stores them.
@@ -95,6 +97,7 @@ fn rejected_user(model: &Model, mechanism: &str, login: &str) -> Option<String> 
             .any(|config| config.contains_key(mechanism))
             .then(|| user.to_owned());
     };
+
     let credential = scram(config.as_ref().ok()?.get(mechanism)?)?;
     let iterations = u32::try_from(credential.iterations).ok().filter(|count| *count <= MAX_ITERATIONS)?;
     let key =

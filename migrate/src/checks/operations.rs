@@ -258,6 +258,7 @@ fn foreign_sessions(facts: &Facts<'_>) -> Vec<Symptom> {
         .filter(|(path, _)| !is_ours(path))
         .map(|(path, node)| Symptom::of(path, format!("of session 0x{:x}", node.stat.ephemeral_owner)))
         .collect();
+
     let owners: BTreeSet<i64> = ephemeral.iter().map(|(_, node)| node.stat.ephemeral_owner).collect();
     // A broker whose ACLs are in ZooKeeper has a second session for them.
     let mut own: BTreeMap<&str, usize> = BTreeMap::new();
@@ -267,6 +268,7 @@ fn foreign_sessions(facts: &Facts<'_>) -> Vec<Symptom> {
             *own.entry(host).or_default() += 1;
         }
     }
+
     for server in facts.zk_servers {
         let mut others = Vec::new();
         for (session, host) in server.sessions.iter().flatten().filter(|(id, _)| !owners.contains(id)) {

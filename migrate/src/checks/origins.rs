@@ -15,7 +15,8 @@ impl Verdict {
     /// Removes the findings that only follow from another open one, which closes the same gates.
     pub(super) fn without_consequences(mut self) -> Self {
         let worst = |id| self.open().filter(|finding| finding.check.id == id).map(Finding::severity).max();
-        let (login, version) = (worst(MISSING_LOGIN), worst("V02"));
+        let login = worst(MISSING_LOGIN);
+        let version = worst("V02");
         self.findings.retain(|finding| match finding.check.id {
             "S01" | "S02" => !finding.symptom.evidence.contains(NO_LOGIN) || login < Some(finding.severity()),
             // The upgrade that V02 demands solves these.
@@ -42,13 +43,16 @@ impl Verdict {
             let waiver = waivers.iter().find(|waiver| waiver.accepts(finding.check.id, &finding.symptom));
             finding.waived = finding.waived.take().or(waiver.map(|waiver| waiver.reason.clone()));
         }
+
         let fact =
             |finding: &Finding| (finding.check.id, finding.severity(), finding.symptom.evidence.clone());
         let of_inputs = self
             .findings
             .iter()
             .filter(|finding| inputs().any(|(_, input)| *input == finding.symptom.subject));
-        let (of_inputs, mut seen): (BTreeSet<_>, _) = (of_inputs.map(fact).collect(), BTreeSet::new());
+        let of_inputs: BTreeSet<_> = of_inputs.map(fact).collect();
+
+        let mut seen = BTreeSet::new();
         self.findings.retain(|finding| {
             let is_inherited =
                 origins.get(&finding.symptom.subject) == Some(&None) && of_inputs.contains(&fact(finding));

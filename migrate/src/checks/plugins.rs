@@ -93,6 +93,7 @@ fn classes(key: &str, value: &str) -> Vec<String> {
 fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
     const FIX: &str = "check that it works in KRaft mode, on brokers and controllers, and that it admits all nodes; \
         then waive this finding";
+
     let mut sources: BTreeMap<(String, String), BTreeSet<String>> = BTreeMap::new();
     let mut add = |source: &str, key: &str, value: &str| {
         // B32 lists the placeholders, but an unknown authorizer must not pass as a warning.
@@ -103,6 +104,7 @@ fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
             sources.entry((class, key.to_owned())).or_default().insert(source.to_owned());
         }
     };
+
     for node in facts.properties {
         for (key, _) in node.entries().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
             // A generated controller repeats the classes of its broker.
@@ -111,6 +113,7 @@ fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
             }
         }
     }
+
     if let Some((_, model)) = facts.zookeeper {
         let secrets = encoder_secrets(facts.properties, facts.settings.password_secret.as_ref());
         for name in model.configs.brokers.keys() {
@@ -119,6 +122,7 @@ fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
             config.iter().for_each(|(key, value)| add(&format!("/config/brokers/{name}"), key, value));
         }
     }
+
     let symptom = |((class, key), sources): ((String, String), BTreeSet<String>)| {
         let symptom = Symptom::of(class, format!("{key} of {}", some(sources)));
         if key == AUTHORIZER { symptom.at(Severity::Error).with_fix(FIX) } else { symptom }

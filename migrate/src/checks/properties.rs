@@ -342,7 +342,8 @@ fn generated_ids(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn two_ids(facts: &Facts<'_>) -> Vec<Symptom> {
     let both = resolved(facts.properties, &["broker.id", "node.id"]).filter_map(|node| {
-        let (node_id, broker_id) = (node.get("node.id")?, node.get("broker.id")?);
+        let node_id = node.get("node.id")?;
+        let broker_id = node.get("broker.id")?;
         (node_id != broker_id)
             .then(|| Symptom::of(&node.name, format!("node.id={node_id}, broker.id={broker_id}")))
     });
@@ -384,8 +385,12 @@ fn between_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
     let key = if is_named { NAME } else { "security.inter.broker.protocol" };
     let used: BTreeSet<String> =
         facts.properties.iter().map(|node| node.inter_broker_listener().to_uppercase()).collect();
-    let mut found: Vec<Symptom> =
-        differing(facts.properties, key).filter(|_| used.len() > 1).into_iter().collect();
+
+    let mut found = Vec::new();
+    if used.len() > 1 {
+        found.extend(differing(facts.properties, key));
+    }
+
     let names: BTreeSet<&str> =
         resolved(facts.broker_files(), &[NAME]).filter_map(|node| node.get(NAME)).collect();
     for node in resolved(facts.controller_files(), &[PROTOCOL_MAP]) {
@@ -484,6 +489,7 @@ fn removed(facts: &Facts<'_>) -> Vec<Symptom> {
         keys::is_removed(key) && *key != "log.message.format.version"
             || key.starts_with("authorizer.zookeeper.")
     };
+
     let found = facts.properties.iter().filter_map(|node| {
         // The migration itself removes the settings for ZooKeeper.
         let last = if node.is_kraft() && !node.is_true(FLAG) { node } else { &without_zookeeper(node) };
@@ -491,9 +497,10 @@ fn removed(facts: &Facts<'_>) -> Vec<Symptom> {
             let keys: BTreeSet<&str> = file.entries().map(|(key, _)| key).filter(is_removed).collect();
             (!keys.is_empty()).then(|| Symptom::of(&node.name, some(keys)))
         };
+
         // A team that writes the new files itself has to remove them too.
         let is_original = !node.is_kraft() && !node.is_true(FLAG);
-        let of_original = || symptom(node).filter(|_| is_original);
+        let of_original = || if is_original { symptom(node) } else { None };
         symptom(last).or_else(|| Some(of_original()?.at(Severity::Information)))
     });
     found.collect()

@@ -21,17 +21,20 @@ pub(super) fn differences_from_registration(
     let json: Value = data.and_then(|data| serde_json::from_slice(data).ok()).unwrap_or_default();
     // An image can compute settings when its container starts.
     let is_known = |key| !node.is_unresolved(key) && (node.variables().is_none() || node.get(key).is_some());
+
     let mut found = Vec::new();
     let racks = [node.get("broker.rack"), registration.rack.as_deref()];
     let [own, other] = racks.map(|rack| rack.filter(|rack| !rack.is_empty()).unwrap_or("none"));
     if is_known("broker.rack") && own != other {
         found.push(format!("has the rack {own}, but the broker has registered {other}"));
     }
-    if !is_known("advertised.listeners")
-        || node.get("advertised.listeners").is_none() && !is_known("listeners")
-    {
+
+    let are_listeners_known = is_known("advertised.listeners")
+        && (node.get("advertised.listeners").is_some() || is_known("listeners"));
+    if !are_listeners_known {
         return found;
     }
+
     let mut advertised = node.advertised_listeners();
     for endpoint in &registration.endpoints {
         let Some(listener) = Listener::parse(endpoint) else { continue };
@@ -44,6 +47,7 @@ pub(super) fn differences_from_registration(
             found.push(format!("uses {own} for {}, but the broker has registered {other}", listener.name));
         }
     }
+
     found.extend(
         advertised.iter().map(|own| format!("has the listener {}, which is not registered", own.name)),
     );

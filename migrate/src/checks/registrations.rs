@@ -30,6 +30,7 @@ fn registrations(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let is_copied = is_copied(model);
     let live = addresses(&model.brokers);
+
     let mut found = Vec::new();
     for (name, node) in model.brokers.iter().chain(&model.leftover_brokers) {
         let is_leftover = model.leftover_brokers.contains_key(name);
@@ -53,6 +54,7 @@ fn registrations(facts: &Facts<'_>) -> Vec<Symptom> {
         if is_leftover && !is_copied {
             problems.push("belongs to no session: the copy waits for this broker forever".to_owned());
         }
+
         if !problems.is_empty() {
             found.push(Symptom::of(format!("/brokers/ids/{name}"), problems.join("; ")));
         }

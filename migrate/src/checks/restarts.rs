@@ -24,7 +24,8 @@ pub(super) const CHECKS: &[Check] = &[Check {
 }];
 
 fn stopped_topics(facts: &Facts<'_>) -> Vec<Symptom> {
-    let (model, defaults) = (facts.model(), defaults_of_brokers(facts));
+    let model = facts.model();
+    let defaults = defaults_of_brokers(facts);
     let stopped = model.copied_topics().filter_map(|(name, topic)| {
         let config = model.configs.topics.get(name).and_then(|config| config.as_ref().ok());
         let own = config.and_then(|config| config.get(MIN_ISR)?.trim().parse().ok());
@@ -33,6 +34,7 @@ fn stopped_topics(facts: &Facts<'_>) -> Vec<Symptom> {
             let of_replicas = partition.replicas.iter().filter_map(|id| defaults.get(&id.0).copied());
             own.or_else(|| of_replicas.max()).unwrap_or(1)
         };
+
         let partitions = topic.as_ref().ok()?.partitions.values();
         let sizes = partitions.map(|partition| (partition.replicas.len(), min_isr(partition)));
         let evidence = match sizes.filter(|(replicas, min_isr)| (1..=*min_isr).contains(replicas)).min()? {
@@ -48,10 +50,12 @@ fn stopped_topics(facts: &Facts<'_>) -> Vec<Symptom> {
 
 /// Returns the default of `min.insync.replicas` for each broker that has replicas and is known to set one.
 fn defaults_of_brokers(facts: &Facts<'_>) -> BTreeMap<i32, usize> {
-    let (model, nodes) = (facts.model(), configured_nodes(facts));
+    let model = facts.model();
+    let nodes = configured_nodes(facts);
     let files = nodes.iter().filter(|node| node.file.is_broker());
     let files: Vec<(Option<i32>, &Properties)> =
         files.map(|node| (broker_id(node.file, Some(model)), node.running())).collect();
+
     let default_of = |id: i32| {
         let dynamic = DynamicConfig::of(model, Some(id), &[]);
         let dynamic = dynamic.own.get(MIN_ISR).or(dynamic.defaults.get(MIN_ISR));
@@ -59,6 +63,7 @@ fn defaults_of_brokers(facts: &Facts<'_>) -> BTreeMap<i32, usize> {
         let file = files.iter().find(|(own, _)| *own == Some(id)).or(files.first());
         dynamic.map(String::as_str).or_else(|| file?.1.get(MIN_ISR))?.trim().parse().ok()
     };
+
     let ids: BTreeSet<i32> = model.replicas().map(|id| id.0).collect();
     ids.into_iter().filter_map(|id| Some((id, default_of(id)?))).collect()
 }

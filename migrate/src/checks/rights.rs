@@ -115,6 +115,7 @@ fn refusals(
                 (_, None) => {}
             }
         }
+
         let symptom = |evidence| Symptom::of(&server.name, evidence);
         found.extend(
             unmapped.iter().map(|name| symptom(format!("no mapping rule matches {name}")).with_fix(MAP)),
@@ -124,6 +125,7 @@ fn refusals(
             found.push(if is_certain { symptom } else { symptom.at(Error) });
         }
     }
+
     let candidates = acls.map(ClusterAcls::allowed_principals).filter(|names| !names.is_empty());
     let hint =
         candidates.map(|names| format!(". ACLs allow ClusterAction for {}", some(names))).unwrap_or_default();
@@ -141,13 +143,15 @@ fn cluster_acls(facts: &Facts<'_>) -> Option<ClusterAcls> {
 
 fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
     const PLACEHOLDER: &str = "may not be a super user: a placeholder is not resolved";
-    let (nodes, acls) = (configured_nodes(facts), cluster_acls(facts));
+    let nodes = configured_nodes(facts);
+    let acls = cluster_acls(facts);
     let nodes: Vec<&Properties> = nodes.iter().map(ConfiguredNode::at_start).collect();
     let clients: Vec<NodeClient<'_>> =
         nodes.iter().map(|node| NodeClient::new(node, NodeListener::Controller)).collect();
     let servers: Vec<&Properties> = nodes.iter().copied().filter(|node| node.is_controller()).collect();
     let has_acls = facts.zookeeper.is_some_and(|(_, model)| is_copied(model))
         || migrating_controllers(facts).next().is_none();
+
     refusals(&clients, &servers, acls.as_ref(), &|client, principal, server| {
         let is_super = may_be_super_user(server, principal);
         let or_super =
@@ -155,25 +159,31 @@ fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
         if is_super == Some(true) {
             return None;
         }
+
         // A single voter needs no votes.
         if client.is_controller() && server.list("controller.quorum.voters").len() != 1 {
             let why = "not in super.users, so the controllers reject each other's votes and elect no leader";
             return Refusal::unless(is_super, why, PLACEHOLDER);
         }
+
         let why = "not in super.users, so the node cannot register before the ACLs are copied";
-        let before = Refusal::unless(or_super(allows_everyone(server)), why, PLACEHOLDER);
-        before.filter(|_| !has_acls).or_else(|| {
-            Refusal::unless(
-                or_super(acls.as_ref().and_then(|acls| acls.allow(principal, client, server))),
-                "not in super.users, and the copied ACLs do not allow ClusterAction",
-                "not in super.users, and it is unknown whether the copied ACLs allow ClusterAction from its address",
-            )
-        })
+        if !has_acls
+            && let Some(refusal) = Refusal::unless(or_super(allows_everyone(server)), why, PLACEHOLDER)
+        {
+            return Some(refusal);
+        }
+
+        Refusal::unless(
+            or_super(acls.as_ref().and_then(|acls| acls.allow(principal, client, server))),
+            "not in super.users, and the copied ACLs do not allow ClusterAction",
+            "not in super.users, and it is unknown whether the copied ACLs allow ClusterAction from its address",
+        )
     })
 }
 
 fn on_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
-    let (nodes, acls) = (configured_nodes(facts), cluster_acls(facts));
+    let nodes = configured_nodes(facts);
+    let acls = cluster_acls(facts);
     let clients: Vec<NodeClient<'_>> =
         migrating_controllers(facts).map(|node| NodeClient::new(node, NodeListener::InterBroker)).collect();
     let servers: Vec<&Properties> =
@@ -213,11 +223,12 @@ fn anonymous_super_user(facts: &Facts<'_>) -> Vec<Symptom> {
             nodes.filter(|node| has_authorizer(node) && is_super_user(node, ANONYMOUS) == Some(is_super));
         nodes.map(|node| node.name.clone()).collect()
     };
-    let (open, closed) =
-        (nodes_where(&mut facts.controller_files(), true), nodes_where(&mut facts.broker_files(), false));
+    let open = nodes_where(&mut facts.controller_files(), true);
+    let closed = nodes_where(&mut facts.broker_files(), false);
     if open.is_empty() || closed.is_empty() {
         return Vec::new();
     }
+
     vec![Symptom::of(
         SUPER_USERS,
         format!("{ANONYMOUS} is a super user on the controllers, but not on the brokers"),

@@ -30,7 +30,9 @@ fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {
         // zookeeper.set.acl is off: everything is open on purpose.
         return Vec::new();
     }
-    let (mut open, mut readable) = (Vec::new(), Vec::new());
+
+    let mut open = Vec::new();
+    let mut readable = Vec::new();
     for (path, node) in tree.walk().filter(is_of_kafka) {
         let holds_data = node.data.as_ref().is_some_and(|data| !data.is_empty());
         if allows(node, READ) && holds_data && CREDENTIALS.iter().any(|prefix| path.starts_with(prefix)) {
@@ -40,6 +42,7 @@ fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {
             open.push(path);
         }
     }
+
     let mut found = Vec::new();
     if !open.is_empty() {
         found.push(Symptom::of(some(&open), format!("open, while {secured} nodes are secured")));

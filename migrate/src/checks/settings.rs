@@ -224,10 +224,12 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
         for key in names {
             let value = node.written(key).unwrap_or_default();
             // Plugins may resolve placeholders on their own.
-            let Some(provider) = missing_provider(node, value).filter(|_| keys::is_known(key)) else {
+            let provider = if keys::is_known(key) { missing_provider(node, value) } else { None };
+            let Some(provider) = provider else {
                 unknown.extend(node.is_unresolved(key).then_some(key));
                 continue;
             };
+
             let name = keys::base_name(key);
             let is_invalid = keys::find(name).is_some_and(|found| found.check(value).is_err());
             let is_fatal = is_invalid || name.starts_with("ssl.key") || name.starts_with("ssl.trust");
@@ -238,6 +240,7 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
                     .with_fix(FIX),
             );
         }
+
         if !unknown.is_empty() {
             let severity = if unknown.iter().all(|key| is_secret(key)) { Information } else { Warning };
             found.push(Symptom::of(&node.name, format!("not checked: {}", some(unknown))).at(severity));
@@ -269,13 +272,16 @@ fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
         let has_old_address = !kafka2::listener_replacements(node).is_empty();
         let odd = node.entries().map(|(key, _)| keys::base_name(key)).filter(is_odd);
         let odd = odd.filter(|key| !has_old_address || !kafka2::ADDRESS_KEYS.contains(key));
-        let (mut misspelt, mut foreign) = (Vec::new(), Vec::new());
+
+        let mut misspelt = Vec::new();
+        let mut foreign = Vec::new();
         for key in odd {
             match intended_key(key) {
                 Some(known) => misspelt.push(format!("{key} (did you mean {known}?)")),
                 None => foreign.push(key.to_owned()),
             }
         }
+
         let mut found = Vec::new();
         if !misspelt.is_empty() {
             found.push(Symptom::of(&node.name, some(misspelt)));

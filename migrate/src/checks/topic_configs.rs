@@ -103,7 +103,9 @@ fn unknown_keys(facts: &Facts<'_>) -> Vec<Symptom> {
 fn bad_values(facts: &Facts<'_>) -> Vec<Symptom> {
     const TIERED: &str = "remote.log.storage.system.enable";
     let mut brokers = facts.broker_files().filter(|node| !node.is_unresolved(TIERED));
-    let (is_known, is_tiered) = (brokers.clone().next().is_some(), brokers.any(|node| node.is_true(TIERED)));
+    let is_known = brokers.clone().next().is_some();
+    let is_tiered = brokers.any(|node| node.is_true(TIERED));
+
     let mut found = Vec::new();
     for (name, key, value) in entries(facts) {
         if let Verdict::Bad(why) = judge(key, value) {

@@ -258,10 +258,12 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
         let config = model.configs.topics.get(topic).and_then(|config| config.as_ref().ok());
         config.and_then(|config| config.get("min.insync.replicas")?.parse().ok()).unwrap_or(1_usize)
     };
+
     let mut found = Vec::new();
     for (name, number, assignment) in partitions(model) {
         let Some(Ok(state)) = &assignment.state else { continue };
-        let (isr, replicas) = (state.isr.len(), assignment.replicas.len());
+        let isr = state.isr.len();
+        let replicas = assignment.replicas.len();
         let evidence = match state.leader {
             None => format!("no leader, in-sync are [{}]", some(&state.isr)),
             Some(_) if isr < min_isr(name) => {
@@ -298,10 +300,12 @@ fn unreadable(facts: &Facts<'_>) -> Vec<Symptom> {
         .collect();
     let junk = topics(model).filter(|(_, topic)| topic.is_junk);
     found.extend(junk.map(|(name, _)| Symptom::of(format!("/brokers/topics/{name}"), "is not JSON")));
+
     for (name, number, assignment) in partitions(model) {
         if let Some(Err(unreadable)) = &assignment.state {
             found.push(Symptom::of(&unreadable.path, &unreadable.why));
         }
+
         let replicas = &assignment.replicas;
         let distinct: BTreeSet<_> = replicas.iter().collect();
         let what = if replicas.is_empty() {
@@ -313,6 +317,7 @@ fn unreadable(facts: &Facts<'_>) -> Vec<Symptom> {
         } else {
             continue;
         };
+
         let symptom = Symptom::of(format!("{name}-{number}"), format!("{what}: [{}]", some(replicas)));
         // Only a partition with neither replicas nor a state stops the copy; the others stay as unusable as they are.
         let is_stop = replicas.is_empty() && assignment.state.is_none();
@@ -382,7 +387,10 @@ fn orphans(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn values(facts: &Facts<'_>) -> Vec<Symptom> {
-    let (model, configs) = (facts.model(), &facts.model().configs);
+    let model = facts.model();
+    let configs = &model.configs;
+    let is_copied = |topic: &String| model.topics.contains_key(topic) && !model.deletions.contains(topic);
+
     let mut found = Vec::new();
     for (kind, nodes) in [("topics", &configs.topics), ("brokers", &configs.brokers)] {
         for (name, config) in nodes {
@@ -392,9 +400,7 @@ fn values(facts: &Facts<'_>) -> Vec<Symptom> {
                     found.push(Symptom::of(&unreadable.path, &unreadable.why).with_fix(fix));
                 }
                 // The copy skips the configs of missing and deleted topics.
-                Ok(_)
-                    if kind == "topics"
-                        && (!model.topics.contains_key(name) || model.deletions.contains(name)) => {}
+                Ok(_) if kind == "topics" && !is_copied(name) => {}
                 Ok(config) => {
                     let long = config.iter().filter(|(_, value)| value.len() > MAX_STRING_BYTES);
                     found.extend(long.map(|(key, value)| {
@@ -416,10 +422,12 @@ fn outside(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn numbers(facts: &Facts<'_>) -> Vec<Symptom> {
-    let (model, tree) = (facts.model(), facts.tree());
+    let model = facts.model();
+    let tree = facts.tree();
     if tree.is_empty() {
         return Vec::new();
     }
+
     let bytes: usize = tree.nodes().map(|node| node.data.as_ref().map_or(0, |data| data.len())).sum();
     let partitions = partitions(model).count();
     let evidence = format!(

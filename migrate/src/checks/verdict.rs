@@ -87,10 +87,12 @@ impl Verdict {
             let facts = Facts { properties: &of_stages(files, stages), ..*facts };
             Self::of_checks(&facts, checks.iter().copied().filter(|check| is_wanted(check)))
         };
+
         let originals = Facts { properties: &of_stages(files, &[Stage::Rollback]), ..*facts };
         if let Some(verdict) = Self::before_upgrade(&originals, checks) {
             return Self { has_all_phases: true, ..verdict };
         }
+
         let mut verdict = judge(&[Stage::Controllers, Stage::Migrate], |check| !compares_phases(check));
         verdict.add(judge(&Stage::ALL, compares_phases).findings.into_iter());
         let later = LATER_STAGES
@@ -98,7 +100,8 @@ impl Verdict {
             .map(|stages| judge(stages, |check| needs_files(check) && !compares_phases(check)));
         for other in later.chain([judge(&[Stage::Rollback], |check| check.id == STARTS)]) {
             let problem = |finding: &Finding| {
-                let (subject, evidence) = (&finding.symptom.subject, &finding.symptom.evidence);
+                let subject = &finding.symptom.subject;
+                let evidence = &finding.symptom.evidence;
                 let file = files.iter().find(|file| file.properties.name == *subject);
                 // Evidence about a setting lists the files of the phase, so only its subject is compared.
                 let node = file.map(|file| (file.properties.node_id(), evidence.clone()));
@@ -107,6 +110,7 @@ impl Verdict {
             let known: BTreeSet<_> = verdict.findings.iter().map(problem).collect();
             verdict.add(other.findings.into_iter().filter(|finding| !known.contains(&problem(finding))));
         }
+
         Self { has_all_phases: true, ..verdict }.without_consequences().with_release_as_cause(facts)
     }
 
