@@ -22,16 +22,19 @@ pub struct Collision {
 pub fn collision(first: &Properties, second: &Properties) -> Option<Collision> {
     let same_address =
         |one: &Listener<'_>, other: &Listener<'_>| one.port == other.port && host(one) == host(other);
-    let (advertised, others) = (first.advertised_listeners(), second.advertised_listeners());
+    let advertised = first.advertised_listeners();
+    let others = second.advertised_listeners();
     let shared =
         advertised.iter().find(|own| is_specific(own) && others.iter().any(|other| same_address(own, other)));
+
     let address = shared.map(|own| format!("{}:{}", own.host, own.port)).or_else(|| {
         let shared_machine = machine(first).filter(|own| Some(own) == machine(second).as_ref())?;
         let overlaps = |own: &Listener<'_>, other: &Listener<'_>| {
             let is_wildcard = !own.is_one_address() || !other.is_one_address();
             own.port != 0 && (same_address(own, other) || own.port == other.port && is_wildcard)
         };
-        let (bound, others) = (first.bound_listeners(), second.bound_listeners());
+        let bound = first.bound_listeners();
+        let others = second.bound_listeners();
         let own = bound.iter().find(|own| others.iter().any(|other| overlaps(own, other)))?;
         Some(format!("{shared_machine}:{}", own.port))
     })?;
@@ -53,8 +56,10 @@ pub(crate) fn normalized(host: &str) -> String {
 
 /// Returns the host of the machine on which the node opens its ports, if its settings show it.
 fn machine(node: &Properties) -> Option<String> {
-    let controller = node.list("controller.listener.names").first().copied().filter(|_| !node.is_broker());
-    let name = controller.unwrap_or_else(|| node.inter_broker_listener());
+    let name = match node.list("controller.listener.names").first().copied() {
+        Some(controller) if !node.is_broker() => controller,
+        _ => node.inter_broker_listener(),
+    };
     let advertised = node.advertised_listeners().into_iter().find(|listener| listener.is_named(name))?;
     let is_direct =
         node.bound_listeners().iter().any(|own| own.is_named(name) && own.port == advertised.port);

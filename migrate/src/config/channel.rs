@@ -58,8 +58,10 @@ impl Channel {
         draft.set("controller.listener.names", &self.name, "listener for connections to controllers");
         let why = "the controller listener needs a security protocol, even for outgoing connections";
         map_protocol(draft, &self.name, self.protocol, why);
+
         let node = draft.properties.clone();
-        let (from, to) = (listener_prefix(node.inter_broker_listener()), listener_prefix(&self.name));
+        let from = listener_prefix(node.inter_broker_listener());
+        let to = listener_prefix(&self.name);
         let mechanism_prefix = self.mechanism.as_ref().map(|name| format!("{}.", name.to_lowercase()));
         let is_wanted = |name: &str| match (name, &mechanism_prefix) {
             ("sasl.enabled.mechanisms", _) => false,
@@ -71,22 +73,24 @@ impl Channel {
         let mut settings = with_prefix(&node, &from);
         settings.retain(|name, _| is_wanted(name) && !has_store(&node, &to, name));
         settings.iter().for_each(|(name, value)| draft.add(&format!("{to}{name}"), value, SAME_WAY));
+
         let Some(mechanism) = &self.mechanism else { return };
         let replaces_scram = mechanism == "PLAIN" && node.inter_broker_mechanism().starts_with("SCRAM-");
         let why = if replaces_scram { NO_SCRAM } else { SAME_WAY };
         draft.add(MECHANISM, mechanism, why);
         draft.add(&format!("{to}sasl.enabled.mechanisms"), mechanism, why);
+
         let key = login_key(&self.name, mechanism);
         if node.get(&key).is_some() {
             return;
         }
-        match Login::of(&node).filter(|_| replaces_scram) {
-            Some(login) => login.write_plain(draft, &key, peers),
-            None if draft.get(&key).is_some() && !replaces_scram => {}
-            None => draft.require(
+        if replaces_scram && let Some(login) = Login::of(&node) {
+            login.write_plain(draft, &key, peers);
+        } else if replaces_scram || draft.get(&key).is_none() {
+            draft.require(
                 None,
                 format!("{key}, unless the node's JAAS file has a {mechanism} login in KafkaServer"),
-            ),
+            );
         }
     }
 }
@@ -114,14 +118,21 @@ pub(super) fn add_inter_broker_settings(draft: &mut Draft, broker: &Properties, 
     if draft.properties.protocol(listener).is_none() {
         let own = draft.properties.protocol(controller_listener);
         map_protocol(draft, listener, protocol, WHY);
-        own.into_iter().for_each(|own| map_protocol(draft, controller_listener, own, WHY));
+        if let Some(own) = own {
+            map_protocol(draft, controller_listener, own, WHY);
+        }
     }
+
     let to = listener_prefix(listener);
     let mechanism = format!("{}.", broker.inter_broker_mechanism().to_lowercase());
-    let is_wanted = |name: &str| match name.starts_with("ssl.") {
-        true => protocol.ends_with("SSL"),
-        false => protocol.starts_with("SASL_") && (name.starts_with("sasl.") || name.starts_with(&mechanism)),
+    let is_wanted = |name: &str| {
+        if name.starts_with("ssl.") {
+            protocol.ends_with("SSL")
+        } else {
+            protocol.starts_with("SASL_") && (name.starts_with("sasl.") || name.starts_with(&mechanism))
+        }
     };
+
     let node = draft.properties.clone();
     let mut own = with_prefix(&node, &listener_prefix(controller_listener));
     own.retain(|name, _| STORES.iter().any(|store| name.starts_with(store)) || name.starts_with(&mechanism));
@@ -131,6 +142,7 @@ pub(super) fn add_inter_broker_settings(draft: &mut Draft, broker: &Properties, 
     });
     of_broker.retain(|name, _| !name.starts_with("sasl.mechanism."));
     of_broker.extend(with_prefix(broker, &to));
+
     for mut settings in [own, of_broker] {
         let now = &draft.properties;
         let is_there =

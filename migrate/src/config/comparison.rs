@@ -74,6 +74,7 @@ pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) ->
     let is_mixed = original.is_some() && !pair.into_iter().all(is_original);
     let has_left_zookeeper = pair.iter().any(|node| node.is_kraft() && !node.is_true(FLAG));
     let nodes = pair.map(|node| if has_left_zookeeper { without_zookeeper(node) } else { node.clone() });
+
     let mut names: BTreeSet<&str> =
         nodes.iter().flat_map(Properties::entries).map(|(key, _)| canonical_key(key)).collect();
     // The first log directory is the default.
@@ -81,23 +82,23 @@ pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) ->
     names.extend(has_same_directories.then_some("metadata.log.dir"));
     names.retain(|key| !IGNORED.contains(key) && !ADDRESS_KEYS.contains(key));
     names.retain(|key| original.is_none() || !is_only_for_kraft(key, pair));
+
     let mut comparison = Comparison::default();
     for key in names {
         let mut values = nodes.each_ref().map(|node| canonical_value(node, key));
         let is_hidden = values.iter().flatten().any(|value| value == HIDDEN);
         let written = nodes.each_ref().map(|node| node.written(key));
         // A broker hides only values that are in its file, so the default is not an equivalent.
-        if let (true, ALLOW_EVERYONE, Some(unset)) =
-            (is_hidden, key, written.iter().position(Option::is_none))
+        if is_hidden
+            && key == ALLOW_EVERYONE
+            && let Some(unset) = written.iter().position(Option::is_none)
         {
             values[unset] = None;
         }
+
+        let is_written_alike = written[0].is_some() && written[0] == written[1];
         let is_same = match (key, original) {
-            _ if !is_hidden
-                && (values[0] == values[1] || written[0].is_some() && written[0] == written[1]) =>
-            {
-                Some(true)
-            }
+            _ if !is_hidden && (values[0] == values[1] || is_written_alike) => Some(true),
             // Without the setting, a broker uses the version of its release.
             (PROTOCOL_VERSION, _) if values.contains(&None) => Some(true),
             (SUPER_USERS, Some(at)) if is_mixed => {
@@ -105,6 +106,7 @@ pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) ->
             }
             _ => is_same_or_dynamic(key, &values, intended.dynamic),
         };
+
         match is_same {
             Some(true) => {}
             Some(false) => comparison.differences.push(Difference { key: key.to_owned(), values }),

@@ -91,7 +91,9 @@ impl Draft {
             list => format!("{list}{separator}{item}"),
         };
         let before = self.properties.clone();
-        let (written, resolved) = (extended(before.written(key)), extended(before.get(key)));
+        let written = extended(before.written(key));
+        let resolved = extended(before.get(key));
+
         self.set(key, &written, why);
         self.properties.resolve(|value| {
             let other = before.entries().find(|(key, _)| before.written(key) == Some(value));

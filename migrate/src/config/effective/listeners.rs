@@ -51,7 +51,8 @@ pub fn is_inactive_client_auth(file: &Properties, key: &str) -> bool {
 
 /// Compares the settings with which the listeners of a node are created in two modes.
 pub fn listener_changes(before: &EffectiveConfig, after: &EffectiveConfig) -> Vec<ListenerChange> {
-    let (before, after) = (&before.at_start, &after.at_start);
+    let before = &before.at_start;
+    let after = &after.at_start;
     let mut found: Vec<ListenerChange> = Vec::new();
     for listener in kept_listeners(before, after) {
         let prefix = listener_prefix(listener);
@@ -63,6 +64,7 @@ pub fn listener_changes(before: &EffectiveConfig, after: &EffectiveConfig) -> Ve
             {
                 continue;
             }
+
             let other_key = after.listener_key(listener, name);
             let is_missing = after.get(&other_key).is_none();
             let effect = match is_same(before.get(key), after.or_default(&other_key)) {
@@ -77,6 +79,7 @@ pub fn listener_changes(before: &EffectiveConfig, after: &EffectiveConfig) -> Ve
                 }
                 Some(false) => ListenerEffect::KeepsOtherValue,
             };
+
             if found.iter().all(|change| change.key != key) {
                 found.push(ListenerChange { key: key.to_owned(), is_missing, effect });
             }
@@ -114,9 +117,10 @@ fn store_effect(
 ) -> Option<ListenerEffect> {
     let store = if name.starts_with("ssl.truststore.") { "truststore" } else { "keystore" };
     let location = format!("ssl.{store}.location");
-    let (old, new) =
-        (before.listener_setting(listener, &location), after.listener_setting(listener, &location));
+    let old = before.listener_setting(listener, &location);
+    let new = after.listener_setting(listener, &location);
     let is_set = after.listener_setting(listener, name).is_some();
+
     if new.is_some() && name == "ssl.keystore.password" && !is_set {
         Some(ListenerEffect::FailsToStart)
     } else if old != new {

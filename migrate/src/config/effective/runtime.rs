@@ -41,8 +41,10 @@ fn thread_pools(old: &Properties, new: &Properties) -> Vec<Violation> {
         pairs.push((key(old), key(new)));
     }
     pairs.dedup();
+
     let resized = pairs.into_iter().filter_map(|(old_key, key)| {
-        let (from, to) = (number(old, &old_key)?, number(new, &key)?);
+        let from = number(old, &old_key)?;
+        let to = number(new, &key)?;
         let why = format!("is {to}, but the node starts with {from} and can at most halve or double it");
         (to < from / 2 || to > from.saturating_mul(2)).then(|| Violation::of(key, why))
     });
@@ -58,7 +60,9 @@ fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
         let listeners = node.advertised_listeners().into_iter();
         listeners.map(|own| format!("{}://{}:{}", own.name.to_uppercase(), own.host, own.port)).collect()
     };
-    let (before, after) = (advertised(old), advertised(new));
+
+    let before = advertised(old);
+    let after = advertised(new);
     if before != after && !old.is_unresolved(source(old)) && !new.is_unresolved(source(new)) {
         let only =
             |one: &BTreeSet<String>, other| one.difference(other).cloned().collect::<Vec<_>>().join(",");
@@ -68,12 +72,14 @@ fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
         };
         found.push(Violation::of(source(new), format!("{why}, which KRaft allows only in the file")));
     }
+
     for listener in kept_listeners(old, new) {
         if let (Some(before), Some(after)) = (old.protocol(listener), new.protocol(listener))
             && before != after
         {
             found.push(Violation::of(PROTOCOL_MAP, format!("changes {listener} from {before} to {after}")));
         }
+
         for sources in [
             ["ssl.keystore.location", "ssl.keystore.key"],
             ["ssl.truststore.location", "ssl.truststore.certificates"],
@@ -81,7 +87,10 @@ fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
             let set = |node: &Properties| {
                 sources.into_iter().find(|key| node.listener_setting(listener, key).is_some())
             };
-            if let (true, None, Some(key)) = (uses_tls(old, listener), set(old), set(new)) {
+            if uses_tls(old, listener)
+                && set(old).is_none()
+                && let Some(key) = set(new)
+            {
                 let why = "adds a store to a listener that starts without one";
                 found.push(Violation::of(new.listener_key(listener, key), why));
             }
@@ -125,7 +134,8 @@ fn local_retention(old: &Properties, new: &Properties) -> Vec<Violation> {
     ];
     let longer = pairs.into_iter().filter_map(|(local, total)| {
         let is_changed = old.get(local) != new.get(local) || old.get(total) != new.get(total);
-        let (kept, limit) = (number(new, local)?, number(new, total)?);
+        let kept = number(new, local)?;
+        let limit = number(new, total)?;
         (is_changed && limit > UNLIMITED && (kept == UNLIMITED || kept > limit))
             .then(|| Violation::of(local, format!("is greater than {total}")))
     });

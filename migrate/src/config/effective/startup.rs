@@ -60,6 +60,7 @@ fn limits(node: &Properties) -> Vec<Violation> {
             found.push(Violation::of(lower, format!("is greater than {upper}")));
         }
     }
+
     let buffer = number(node, "log.cleaner.dedupe.buffer.size").zip(number(node, "log.cleaner.threads"));
     if buffer.and_then(|(bytes, threads)| bytes.checked_div(threads)).is_some_and(|bytes| bytes <= MIB) {
         found.push(Violation::of(
@@ -67,11 +68,13 @@ fn limits(node: &Properties) -> Vec<Violation> {
             "must be more than 1 MiB per cleaner thread",
         ));
     }
+
     for key in ["log.retention.ms", "log.roll.ms"] {
         if number(node, key) == Some(0) {
             found.push(Violation::of(key, "must not be 0"));
         }
     }
+
     let overrides = node.list(OVERRIDES);
     if number(node, "max.connections.per.ip") == Some(0) && overrides.is_empty() {
         found.push(Violation::of("max.connections.per.ip", format!("is 0 without {OVERRIDES}")));
@@ -89,19 +92,27 @@ fn quorum(node: &Properties) -> Vec<Violation> {
     if [FLAG, "process.roles", VOTERS].iter().any(|key| node.is_unresolved(key)) {
         return Vec::new();
     }
+
     let mut found = Vec::new();
     let has = |key: &str| !node.list(key).is_empty();
     if !node.is_kraft() && !node.is_true(FLAG) {
-        found.extend(
-            has(CONTROLLER_NAMES).then(|| Violation::of(CONTROLLER_NAMES, format!("needs {FLAG}=true"))),
-        );
+        if has(CONTROLLER_NAMES) {
+            found.push(Violation::of(CONTROLLER_NAMES, format!("needs {FLAG}=true")));
+        }
         return found;
     }
-    found.extend((!has(CONTROLLER_NAMES)).then(|| Violation::of(CONTROLLER_NAMES, "is missing")));
+
+    if !has(CONTROLLER_NAMES) {
+        found.push(Violation::of(CONTROLLER_NAMES, "is missing"));
+    }
     if !has(VOTERS) && !has("controller.quorum.bootstrap.servers") {
         found.push(Violation::of(VOTERS, "is missing"));
     }
-    if let Some(id) = node.node_id().filter(|_| node.is_kraft() && has(VOTERS)) {
+
+    if node.is_kraft()
+        && has(VOTERS)
+        && let Some(id) = node.node_id()
+    {
         let is_voter = node.list(VOTERS).iter().any(|voter| voter.starts_with(&format!("{id}@")));
         if is_voter != node.is_controller() {
             let why = if is_voter { "contains the broker" } else { "does not contain the controller" };
@@ -141,15 +152,14 @@ fn listener_list(node: &Properties, key: &str) -> Vec<Violation> {
 }
 
 fn listener_roles(node: &Properties) -> Vec<Violation> {
-    let (bound, advertised) = (node.bound_listeners(), node.advertised_listeners());
+    let bound = node.bound_listeners();
+    let advertised = node.advertised_listeners();
     let inter_broker = node.inter_broker_listener();
+
     let mut found = Vec::new();
-    let is_protocol = |name: &str| SecurityProtocol::named(name).is_some();
-    if !node
-        .list(PROTOCOL_MAP)
-        .iter()
-        .all(|entry| entry.split_once(':').is_some_and(|(_, name)| is_protocol(name)))
-    {
+    let is_valid_entry =
+        |entry: &&str| entry.split_once(':').is_some_and(|(_, name)| SecurityProtocol::named(name).is_some());
+    if !node.list(PROTOCOL_MAP).iter().all(is_valid_entry) {
         found.push(Violation::of(PROTOCOL_MAP, "is not a list of LISTENER:PROTOCOL"));
     }
     if INTER_BROKER.iter().all(|key| node.get(key).is_some()) {
@@ -158,6 +168,7 @@ fn listener_roles(node: &Properties) -> Vec<Violation> {
     if advertised.iter().any(|listener| listener.host == "0.0.0.0") {
         found.push(Violation::of(ADVERTISED, "must have an address other than 0.0.0.0"));
     }
+
     if node.is_broker() {
         if !advertised.iter().any(|listener| listener.is_named(inter_broker)) {
             found.push(Violation::of(ADVERTISED, format!("lacks the inter-broker listener {inter_broker}")));
@@ -174,7 +185,9 @@ fn listener_roles(node: &Properties) -> Vec<Violation> {
             found.push(Violation::of(LISTENERS, format!("of a controller must match {CONTROLLER_NAMES}")));
         }
     }
-    let (mechanism, enabled) = (node.inter_broker_mechanism(), mechanisms(node, inter_broker));
+
+    let mechanism = node.inter_broker_mechanism();
+    let enabled = mechanisms(node, inter_broker);
     let is_known = !has_placeholder(mechanism) && !enabled.iter().any(|name| has_placeholder(name));
     if uses_sasl(node, inter_broker) && is_known && !enabled.contains(&mechanism) {
         let key = node.listener_key(inter_broker, "sasl.enabled.mechanisms");
@@ -187,32 +200,49 @@ fn listener_roles(node: &Properties) -> Vec<Violation> {
 pub fn listener_violations(node: &Properties) -> Vec<Violation> {
     let mut found = Vec::new();
     for listener in node.bound_listeners().into_iter().map(|listener| listener.name) {
-        let has = |key: &str| node.listener_setting(listener, key).is_some();
-        let is_file = |store: &str| {
-            let kind = node.listener_setting(listener, &format!("ssl.{store}.type"));
-            kind.is_none_or(|kind| kind != "PEM" && !has_placeholder(kind))
-                && !has("ssl.engine.factory.class")
-        };
-        let needs = [
-            ("keystore", "location", "password"),
-            ("keystore", "password", "location"),
-            ("truststore", "password", "location"),
-        ];
-        for (store, set, needed) in needs.into_iter().filter(|_| uses_tls(node, listener)) {
-            let (set, needed) = (format!("ssl.{store}.{set}"), format!("ssl.{store}.{needed}"));
-            if is_file(store) && has(&set) && !has(&needed) {
-                found.push(Violation::of(node.listener_key(listener, &set), format!("needs {needed}")));
-            }
+        if uses_tls(node, listener) {
+            found.extend(incomplete_stores(node, listener));
         }
-        for mechanism in mechanisms(node, listener).into_iter().filter(|_| uses_sasl(node, listener)) {
-            let key = login_key(listener, mechanism);
-            let Some(login) = node.get(&key).filter(|login| !has_placeholder(login)) else { continue };
-            let why =
-                jaas::parse(login).err().or((!login.contains(';')).then_some("the semicolon is missing"));
-            found.extend(why.map(|why| Violation::of(&key, format!("is malformed: {why}"))));
+        if uses_sasl(node, listener) {
+            found.extend(malformed_logins(node, listener));
         }
     }
     found.dedup();
+    found
+}
+
+/// Reports the stores that have a password without a location, and a keystore without a password.
+fn incomplete_stores(node: &Properties, listener: &str) -> Vec<Violation> {
+    let has = |key: &str| node.listener_setting(listener, key).is_some();
+    let is_file = |store: &str| {
+        let kind = node.listener_setting(listener, &format!("ssl.{store}.type"));
+        kind.is_none_or(|kind| kind != "PEM" && !has_placeholder(kind)) && !has("ssl.engine.factory.class")
+    };
+    let needs = [
+        ("keystore", "location", "password"),
+        ("keystore", "password", "location"),
+        ("truststore", "password", "location"),
+    ];
+
+    let mut found = Vec::new();
+    for (store, set, needed) in needs {
+        let set = format!("ssl.{store}.{set}");
+        let needed = format!("ssl.{store}.{needed}");
+        if is_file(store) && has(&set) && !has(&needed) {
+            found.push(Violation::of(node.listener_key(listener, &set), format!("needs {needed}")));
+        }
+    }
+    found
+}
+
+fn malformed_logins(node: &Properties, listener: &str) -> Vec<Violation> {
+    let mut found = Vec::new();
+    for mechanism in mechanisms(node, listener) {
+        let key = login_key(listener, mechanism);
+        let Some(login) = node.get(&key).filter(|login| !has_placeholder(login)) else { continue };
+        let why = jaas::parse(login).err().or((!login.contains(';')).then_some("the semicolon is missing"));
+        found.extend(why.map(|why| Violation::of(&key, format!("is malformed: {why}"))));
+    }
     found
 }
 
