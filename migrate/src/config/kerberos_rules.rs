@@ -63,16 +63,23 @@ impl<'a> KerberosName<'a> {
     fn apply(self, rule: &str) -> Result<Option<String>, String> {
         let invalid = || format!("the rule {rule} is invalid or not supported");
         let compile = |pattern: &str| Regex::new(pattern).map_err(|_| invalid());
-        let found = compile(RULE)?.captures(rule).filter(|_| !has_placeholder(rule)).ok_or_else(invalid)?;
+        let found = compile(RULE)?.captures(rule).ok_or_else(invalid)?;
+        if has_placeholder(rule) {
+            return Err(invalid());
+        }
+
         let part = |name| found.name(name).map(|part| part.as_str());
-        if found["parts"].parse() != Ok(1 + usize::from(self.instance.is_some())) {
+        let component_count = 1 + usize::from(self.instance.is_some());
+        if found["parts"].parse() != Ok(component_count) {
             return Ok(None);
         }
+
         let mut pieces = found["format"].split('$');
         let mut user = pieces.next().unwrap_or_default().to_owned();
         for piece in pieces {
             let text = piece.trim_start_matches(|c: char| c.is_ascii_digit());
-            let value = match &piece[..piece.len() - text.len()] {
+            let component_number = &piece[..piece.len() - text.len()];
+            let value = match component_number {
                 "0" => self.realm.ok_or("the principal has no realm")?,
                 "1" => self.primary,
                 "2" => self.instance.ok_or_else(invalid)?,
@@ -80,20 +87,24 @@ impl<'a> KerberosName<'a> {
             };
             user.extend([known(value)?, text]);
         }
+
         if let Some(filter) = part("filter")
             && !compile(&format!("^(?:{filter})$"))?.is_match(&user)
         {
             return Ok(None);
         }
+
         if let Some((from, to)) = part("from").zip(part("to")) {
             if to.contains('\\') {
                 return Err(invalid());
             }
             // In Java, letters after the number of a group are text.
             let to = compile(r"\$(\d)")?.replace_all(to, "$${$1}");
-            user =
-                compile(from)?.replacen(&user, usize::from(part("all").is_none()), to.as_ref()).into_owned();
+            // A limit of 0 replaces all matches.
+            let limit = if part("all").is_some() { 0 } else { 1 };
+            user = compile(from)?.replacen(&user, limit, to.as_ref()).into_owned();
         }
+
         Ok(Some(match part("case") {
             Some("L") => user.to_lowercase(),
             Some(_) => user.to_uppercase(),

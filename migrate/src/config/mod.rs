@@ -270,43 +270,46 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     let drafts: Vec<Draft> = brokers.iter().map(complete).collect();
     let nodes: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
     require_resolved(&nodes)?;
+
     let planned: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
     let version = version(&nodes, &options.version)?;
     let taken = taken(&brokers, options.model);
     let mut voters = given_voters(options, &planned);
     let bootstrap = planned.iter().find_map(|node| node.get("controller.quorum.bootstrap.servers"));
-    let bootstrap = bootstrap.filter(|_| voters.is_empty()).map(str::to_owned);
+    let bootstrap = if voters.is_empty() { bootstrap.map(str::to_owned) } else { None };
     let is_proposed = voters.is_empty() && bootstrap.is_none();
     let mut has_invented_hosts = false;
     if is_proposed {
         quorum::Proposal { voters, has_invented_hosts } = quorum::propose(&nodes, options.model, &taken);
     }
+
     let ids = voters.iter().map(|voter| voter.id).chain(planned.iter().filter_map(|node| node.node_id()));
     if let Some(id) = ids.into_iter().find(|id| taken.contains(id)) {
         return Err(ConfigError::TakenId(id));
     }
+
     let channel = Channel::of(&nodes, &planned);
     let cluster = Cluster { voters, bootstrap, channel, version, directory: options.directory.clone() };
+
     let originals: Vec<&Properties> = brokers.values().copied().collect();
     let peers = [nodes, planned.clone()].concat();
     let mut controllers = controllers(&originals, &drafts, &planned, &cluster, options.model);
-    let mut of_controllers: Vec<&mut Draft> = controllers.iter_mut().map(|(_, _, draft)| draft).collect();
-    for draft in &mut of_controllers {
+    let mut controller_drafts: Vec<&mut Draft> = controllers.iter_mut().map(|(_, _, draft)| draft).collect();
+    for draft in &mut controller_drafts {
         cluster.channel.add_to(draft, &peers);
         from_dynamic::copy(draft, &dynamic(None));
         image_stores::expand(draft, &cluster.channel.name);
     }
+
     let migrating =
         brokers.keys().zip(&drafts).map(|(id, draft)| broker::migrating(draft.clone(), *id, &cluster));
     let mut migrating: Vec<Draft> = migrating.collect();
     if given.iter().any(confluent::is_server) {
-        of_controllers
-            .iter_mut()
-            .map(|draft| &mut **draft)
-            .chain(&mut migrating)
-            .for_each(confluent::enable_migration);
+        let all_drafts = controller_drafts.iter_mut().map(|draft| &mut **draft).chain(&mut migrating);
+        all_drafts.for_each(confluent::enable_migration);
     }
-    rights::grant(&mut of_controllers, &mut migrating, options.model);
+    rights::grant(&mut controller_drafts, &mut migrating, options.model);
+
     let mut files = Vec::new();
     for (id, base, draft) in controllers {
         let first = finish(Stage::Controllers, true, id, base, draft, mask);
@@ -319,6 +322,7 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
         files.extend(of_broker(broker, draft, *id, &cluster, mask));
     }
     files.sort_by_key(|file| (file.stage, file.id));
+
     require_separate(&files, &cluster.voters)?;
     let missing = missing(&files);
     Ok(Files {
@@ -382,6 +386,7 @@ fn controllers<'a>(
             Some(Voter { id: file.node_id()?, host: host.to_owned(), port })
         }));
     }
+
     let controller = |voter: &Voter| {
         let neighbor = controller::neighbor(&brokers, voter, &voters, model);
         let at = neighbor.unwrap_or_default();
@@ -389,6 +394,7 @@ fn controllers<'a>(
             Some(file) => (*file, controller::completed(file, brokers[at], cluster)),
             None => (originals[at], controller::derived(drafts[at].clone(), voter, cluster)),
         };
+
         // Controllers only need the dynamic settings of the inter-broker listener.
         let prefix = listener_prefix(brokers[at].inter_broker_listener());
         draft.missing.retain(|setting| setting.description.starts_with(&prefix));
@@ -463,12 +469,14 @@ fn of_broker(given: &Properties, draft: Draft, id: i32, cluster: &Cluster, mask:
 
 fn finish(stage: Stage, is_controller: bool, id: i32, base: &Properties, draft: Draft, mask: &Mask) -> File {
     let path = path(stage, is_controller, id);
-    let (before, after) = (mask.text(base), mask.text(&draft.properties));
+    let before = mask.text(base);
+    let after = mask.text(&draft.properties);
     let diff = TextDiff::from_lines(&before, &after);
     let diff = diff.unified_diff().context_radius(CONTEXT_LINES).header(&base.name, &path).to_string();
+
     let mut properties = draft.properties;
     properties.name = path;
-    let (changes, missing) = (draft.changes, draft.missing);
+    let Draft { changes, missing, .. } = draft;
     File { stage, is_controller, id, base: base.name.clone(), changes, diff, properties, missing }
 }
 

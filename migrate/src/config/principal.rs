@@ -102,13 +102,15 @@ impl<'a> NodeClient<'a> {
         let (listener, _) = self.listener.on(server);
         let setting = |key| server.listener_setting(listener, key).filter(|value| !value.is_empty());
         let has_plugin = setting("principal.builder.class").is_some_and(|class| class != DEFAULT_BUILDER);
-        let (protocol, client_auth) =
-            (server.protocol(listener), setting("ssl.client.auth").unwrap_or("none"));
+        let protocol = server.protocol(listener);
+        let client_auth = setting("ssl.client.auth").unwrap_or("none");
+
         let is_anonymous = protocol == Some("PLAINTEXT")
             || protocol == Some("SSL") && client_auth.eq_ignore_ascii_case("none");
         if is_anonymous && !has_plugin {
             return Ok(Principal::Known(ANONYMOUS.to_owned()));
         }
+
         match self.node.get(DECLARED_PRINCIPAL) {
             Some(name) if name.contains(':') && !has_placeholder(name) => {
                 return Ok(Principal::Known(name.to_owned()));
@@ -117,6 +119,7 @@ impl<'a> NodeClient<'a> {
             None if has_plugin => return Err("a custom principal.builder.class creates it".to_owned()),
             None => {}
         }
+
         let user = match protocol {
             None => return Err(format!("the protocol of {listener} is unknown")),
             Some("SSL") if has_placeholder(client_auth) => {
@@ -155,7 +158,8 @@ impl<'a> NodeClient<'a> {
     /// Returns the Kerberos principal of the node on this listener, if its file shows one.
     pub(crate) fn kerberos_principal(&self) -> Option<String> {
         let is_sasl = self.node.protocol(self.listener.on(self.node).0)?.starts_with("SASL_");
-        self.login_name().ok().filter(|_| is_sasl && self.uses_kerberos())
+        let name = self.login_name().ok()?;
+        (is_sasl && self.uses_kerberos()).then_some(name)
     }
 
     /// Returns the user of the SASL login, or its Kerberos principal, which may contain placeholders.
@@ -165,6 +169,7 @@ impl<'a> NodeClient<'a> {
         let text = self.node.get(&key).ok_or_else(|| format!("it has no {key}, and {NO_LOGIN}"))?;
         let unknown = || format!("{key} does not show the user");
         let login = jaas::parse(text).map_err(|_| unknown())?;
+
         let has_handler = |kind: &str| {
             let name = format!("sasl.{kind}.callback.handler.class");
             self.node.get(&key.replace("sasl.jaas.config", &name)).is_some()
@@ -172,12 +177,13 @@ impl<'a> NodeClient<'a> {
         let name = match mechanism.to_uppercase().as_str() {
             _ if has_handler("client") || has_handler("login") => None,
             kerberos::MECHANISM => return login.option("principal").map(str::to_owned).ok_or_else(unknown),
-            "OAUTHBEARER" => login
-                .option("unsecuredLoginStringClaim_sub")
-                .filter(|_| login.option("unsecuredLoginPrincipalClaimName").is_none()),
+            "OAUTHBEARER" if login.option("unsecuredLoginPrincipalClaimName").is_some() => None,
+            "OAUTHBEARER" => login.option("unsecuredLoginStringClaim_sub"),
             // The principal of a delegation token is its owner.
-            _ => login.option("username").filter(|_| login.option("tokenauth").is_none()),
+            _ if login.option("tokenauth").is_some() => None,
+            _ => login.option("username"),
         };
+
         name.filter(|name| !name.contains("${")).map(str::to_owned).ok_or_else(unknown)
     }
 

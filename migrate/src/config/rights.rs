@@ -90,6 +90,7 @@ impl ClusterAcls {
     /// principal, an address or a placeholder that is unknown.
     pub fn allow(&self, principal: Option<&str>, client: &Properties, server: &Properties) -> Option<bool> {
         let address = host_of(client).and_then(|host| host.parse::<IpAddr>().ok()).map(address_in_acls);
+
         // An unknown value is one of those in the ACLs, or another one, for which the empty text stands.
         let all = self.all();
         let candidates = |known: Option<&str>, field: fn(&Acl) -> &String| -> BTreeSet<String> {
@@ -98,6 +99,7 @@ impl ClusterAcls {
                 None => all.iter().map(|acl| field(acl).clone()).chain([String::new()]).collect(),
             }
         };
+
         let hosts = candidates(address.as_deref(), |acl| &acl.host);
         let mut answers = BTreeSet::new();
         for principal in candidates(principal, |acl| &acl.principal) {
@@ -105,7 +107,8 @@ impl ClusterAcls {
                 hosts.iter().map(|host| self.decide(&principal, host).is_allowed(allows_everyone(server))),
             );
         }
-        answers.pop_first().flatten().filter(|_| answers.is_empty())
+        let is_unanimous = answers.len() == 1;
+        if is_unanimous { answers.pop_first().flatten() } else { None }
     }
 
     fn all(&self) -> Vec<&Acl> {
