@@ -22,6 +22,7 @@ pub(super) fn copy(
         node.entries.as_ref().map_err(Clone::clone)?;
     }
     warnings.extend(model.lost_acls.iter().map(|lost| format!("ACLs below {} are lost", lost.path)));
+
     let mut count = 0;
     for node in &model.acls {
         let entries = node.entries.as_ref().map_err(Clone::clone)?;

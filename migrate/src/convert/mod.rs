@@ -134,6 +134,7 @@ pub fn convert(model: &Model, settings: &Settings) -> Conversion {
         conversion.outcome = Outcome::Waits(stop);
         return conversion;
     }
+
     let mut batches = Batches::default();
     let copied = topics::copy(model, settings, &mut batches, &mut conversion)
         .and_then(|()| configs::copy_brokers(model, settings, &mut batches, &mut conversion.brokers))
@@ -147,6 +148,7 @@ pub fn convert(model: &Model, settings: &Settings) -> Conversion {
     }
     conversion.is_too_large = batches.is_too_large;
     conversion.batches = batches.into_done();
+
     if conversion.outcome == Outcome::Complete
         && let Some(stop) =
             sync::stop(&conversion.batches, model).or_else(|| sync_problems(model).into_iter().next())

@@ -41,12 +41,14 @@ fn entities(
     for config in nodes.values() {
         config.as_ref().map_err(Clone::clone)?;
     }
+
     for (name, config) in nodes {
         let path = format!("{parent}/{name}");
         let mut config = config.as_ref().map_err(Clone::clone)?.clone();
         let entity = part(kind, name, &path)?;
+
         for known in ScramMechanism::KNOWN {
-            let (mechanism, number) = (known.name(), known.to_wire());
+            let mechanism = known.name();
             let Some(value) = config.remove(mechanism) else { continue };
             let Some(credential) = scram(&value) else {
                 // The value is a secret, so it is not shown.
@@ -54,9 +56,10 @@ fn entities(
                 return Err(NodeProblem { path, why });
             };
             let name = decoded(name, &path)?;
-            let record = UserScramCredentialRecord { name, mechanism: number, ..credential };
+            let record = UserScramCredentialRecord { name, mechanism: known.to_wire(), ..credential };
             batches.accept(vec![(record.into(), path.clone())])?;
         }
+
         batches.accept(quotas(&[entity], &config, &path)?)?;
     }
     Ok(())

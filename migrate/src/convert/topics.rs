@@ -57,9 +57,10 @@ fn partitions(
                 leader: state.leader,
                 leader_epoch: state.leader_epoch,
                 partition_epoch: state.version,
-                leader_recovery_state: match state.recovering {
-                    true => LeaderRecoveryState::Recovering,
-                    false => LeaderRecoveryState::Recovered,
+                leader_recovery_state: if state.recovering {
+                    LeaderRecoveryState::Recovering
+                } else {
+                    LeaderRecoveryState::Recovered
                 },
                 ..record(id, *number, assignment)
             },
@@ -77,6 +78,7 @@ fn partitions(
                 }
             }
         };
+
         conversion.brokers.extend(record.replicas.iter().chain(&record.adding_replicas));
         batch.push((record.into(), path));
     }
