@@ -97,6 +97,7 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
                 let resources = tree.children(&path).count();
                 lost.push(LostAcls { path, resources });
             }
+
             for name in tree.children(&proper) {
                 let path = format!("{proper}/{name}");
                 let node = tree.get(&path).expect("it was listed");
@@ -111,12 +112,14 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
             }
         }
     }
+
     for pattern in tree.children("/kafka-acl-extended").filter(|name| *name != "prefixed") {
         let path = format!("/kafka-acl-extended/{pattern}");
         let resources =
             tree.children(&path).map(|kind| tree.children(&format!("{path}/{kind}")).count()).sum();
         lost.push(LostAcls { path, resources });
     }
+
     let mut nodes: Vec<AclNode> = nodes.into_values().collect();
     nodes.sort_by(|a, b| {
         let order = (a.resource_type, a.pattern_type).cmp(&(b.resource_type, b.pattern_type));
@@ -150,6 +153,7 @@ fn entries(data: Option<&[u8]>) -> Result<AclEntries, String> {
         1 => {}
         version => return Err(format!("has version {version}, but only 1 is supported")),
     }
+
     let mut seen = BTreeSet::new();
     let mut entries = AclEntries::default();
     for value in object.array("acls")? {
@@ -163,6 +167,7 @@ fn entries(data: Option<&[u8]>) -> Result<AclEntries, String> {
         if binding.operation == FILTER_ANY || binding.permission == FILTER_ANY {
             return Err("has an entry with the operation or permission Any".to_owned());
         }
+
         if seen.insert(binding.clone()) {
             entries.bindings.push(binding);
         } else {

@@ -163,7 +163,9 @@ pub(super) fn producer_ids(tree: &Tree) -> Option<Read<ProducerIdBlock>> {
             let text = object.text(key)?;
             java::parse_long(text).ok_or_else(|| format!("has {key:?} of {text:?}, which is not a number"))
         };
-        let (start, end) = (number("block_start")?, number("block_end")?);
+        let start = number("block_start")?;
+        let end = number("block_end")?;
+
         let length = end.checked_sub(start).and_then(|length| length.checked_add(1));
         if length.is_none_or(|length| i32::try_from(length).is_err()) {
             return Err(format!("has a block from {start} to {end}"));

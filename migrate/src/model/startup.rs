@@ -22,10 +22,12 @@ pub(super) fn problems(tree: &Tree) -> Vec<NodeProblem> {
 
 fn features(node: &Node) -> Result<(), String> {
     let object = Json::read(node.data.as_deref()).object()?.ok_or("is not JSON")?;
-    let (version, status) = (object.int("version")?, object.int("status")?);
+    let version = object.int("version")?;
+    let status = object.int("status")?;
     if !(1..=2).contains(&version) || !(0..=ENABLED).contains(&status) {
         return Err(format!("has version {version} and status {status}, of which one is unknown"));
     }
+
     let features = object.object("features")?.ok_or("has no \"features\"")?;
     match features.keys().next() {
         Some(name) if status == ENABLED => {

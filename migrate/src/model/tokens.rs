@@ -46,6 +46,7 @@ fn token(data: Option<&[u8]>) -> Result<Option<Token>, String> {
     if !VERSIONS.contains(&version) {
         return Err(format!("has version {version}, but only versions up to 3 are supported"));
     }
+
     let decoded = |text: &str| {
         let decoded =
             java::url_decode(text).ok_or_else(|| format!("has an invalid encoded principal {text:?}"));
@@ -53,6 +54,7 @@ fn token(data: Option<&[u8]>) -> Result<Option<Token>, String> {
     };
     let owner = decoded(object.text("owner")?)?;
     let requester = if version >= 3 { decoded(object.text("tokenRequester")?)? } else { owner.clone() };
+
     let renewers = object.array("renewers")?;
     let text = |value: &serde_json::Value| match value.as_str() {
         Some(text) => decoded(text),

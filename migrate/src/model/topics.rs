@@ -78,7 +78,9 @@ fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {
         return Ok(Topic { is_junk: true, ..Topic::default() });
     };
     let id = object.get("topic_id").map(topic_id).transpose()?;
-    let (adding, removing) = (object.object("adding_replicas")?, object.object("removing_replicas")?);
+    let adding = object.object("adding_replicas")?;
+    let removing = object.object("removing_replicas")?;
+
     let mut topic = Topic { id, ..Topic::default() };
     let partitions = tree.child(node, "partitions");
     for (key, value) in object.object("partitions")?.into_iter().flatten() {
@@ -99,6 +101,7 @@ fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {
         };
         topic.partitions.insert(PartitionId(number), assignment);
     }
+
     let assigned = |name: &str| {
         java::parse_int(name).is_some_and(|number| topic.partitions.contains_key(&PartitionId(number)))
     };
@@ -109,9 +112,13 @@ fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {
 
 fn topic_id(value: &Value) -> Result<TopicId, String> {
     let text = value.as_str().ok_or_else(|| other("topic_id", value, "a string"))?;
-    let bytes = java::base64url_decode(text).filter(|_| text.len() <= MAX_ID_CHARS);
-    let bytes: Option<[u8; 16]> = bytes.and_then(|bytes| bytes.try_into().ok());
-    bytes.map(|bytes| TopicId(Uuid::from_bytes(bytes))).ok_or_else(|| other("topic_id", value, "an id"))
+    let invalid = || other("topic_id", value, "an id");
+    if text.len() > MAX_ID_CHARS {
+        return Err(invalid());
+    }
+
+    let bytes: Option<[u8; 16]> = java::base64url_decode(text).and_then(|bytes| bytes.try_into().ok());
+    bytes.map(|bytes| TopicId(Uuid::from_bytes(bytes))).ok_or_else(invalid)
 }
 
 fn replicas(key: &str, value: &Value) -> Result<Vec<NodeId>, String> {
