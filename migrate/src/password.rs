@@ -61,6 +61,7 @@ pub fn decode(encoded: &str, secret: &Secret) -> Result<String, PasswordError> {
     let text = |name: &str| fields.get(name).copied().ok_or(PasswordError::Form);
     let number = |name: &str| text(name)?.parse::<u32>().map_err(|_| PasswordError::Form);
     let bytes = |name: &str| java::base64_decode(text(name)?).ok_or(PasswordError::Form);
+
     let algorithm = match fields.get("keyFactoryAlgorithm").copied() {
         None | Some("PBKDF2WithHmacSHA512") => pbkdf2::PBKDF2_HMAC_SHA512,
         Some("PBKDF2WithHmacSHA384") => pbkdf2::PBKDF2_HMAC_SHA384,
@@ -76,12 +77,15 @@ pub fn decode(encoded: &str, secret: &Secret) -> Result<String, PasswordError> {
     let rounds = NonZeroU32::new(iterations).filter(|rounds| rounds.get() <= MAX_ITERATIONS);
     let rounds = rounds.ok_or(PasswordError::Form)?;
     pbkdf2::derive(algorithm, rounds, &bytes("salt")?, secret.expose().as_bytes(), &mut key);
-    let (iv, mut data) = (bytes("initializationVector")?, bytes("encryptedPassword")?);
+
+    let iv = bytes("initializationVector")?;
+    let mut data = bytes("encryptedPassword")?;
     let plain = match text("cipherAlgorithm")? {
         "AES/CBC/PKCS5Padding" => decrypt_cbc(&key, &iv, &mut data)?,
         "AES/GCM/NoPadding" => decrypt_gcm(&key, &iv, &mut data)?,
         _ => return Err(PasswordError::Cipher),
     };
+
     let password = std::str::from_utf8(plain).map_err(|_| PasswordError::Secret)?;
     let length = usize::try_from(number("passwordLength")?).unwrap_or(usize::MAX);
     // Java counts in UTF-16 units.

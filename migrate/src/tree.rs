@@ -223,6 +223,7 @@ impl Tree {
         if chroot.is_empty() {
             return Some(self);
         }
+
         let top = self.find(chroot)?;
         let unreadable = self.unreadable.iter().filter_map(|path| path.strip_prefix(chroot));
         let mut tree = Self {
@@ -232,13 +233,16 @@ impl Tree {
             unreadable: unreadable.filter(|path| path.starts_with('/')).map(str::to_owned).collect(),
             ..Self::default()
         };
+
         let mut nodes = self.nodes;
         let mut take = |index: u32| {
             let node = &mut nodes[index as usize];
-            let (data, children) = (node.data.take(), std::mem::take(&mut node.children));
+            let data = node.data.take();
+            let children = std::mem::take(&mut node.children);
             Node { data, stat: node.stat, acl: node.acl, children }
         };
         tree.nodes = vec![take(top)];
+
         // Nodes are moved one by one, and their children get new indexes.
         let mut at = 0;
         while at < tree.nodes.len() {
@@ -272,10 +276,12 @@ impl Tree {
         if self.nodes[parent as usize].children.contains_key(name) {
             return Err(TreeError::Exists);
         }
+
         let size = NODE_BYTES + name.len() + data.as_ref().map_or(0, |data| data.len());
         if self.bytes + size > MAX_BYTES {
             return Err(TreeError::Full);
         }
+
         let acl = self.intern(acl.as_ref());
         let node = Node { data, stat, acl, children: BTreeMap::new() };
         let index = match self.free.pop() {
@@ -289,6 +295,7 @@ impl Tree {
                 u32::try_from(self.nodes.len() - 1).expect("MAX_NODES fits")
             }
         };
+
         self.nodes[parent as usize].children.insert(name.into(), index);
         self.bytes += size;
         path.clone_into(&mut self.last_path);
@@ -315,10 +322,12 @@ impl Tree {
         let Some(parent) = self.find(parent) else { return };
         let Some(index) = self.nodes[parent as usize].children.remove(name) else { return };
         self.last_nodes.clear();
+
         let mut stack = vec![(index, name.len())];
         while let Some((index, name_length)) = stack.pop() {
             let node = &mut self.nodes[index as usize];
-            let (data, children) = (node.data.take(), std::mem::take(&mut node.children));
+            let data = node.data.take();
+            let children = std::mem::take(&mut node.children);
             stack.extend(children.into_iter().map(|(name, index)| (index, name.len())));
             self.bytes -= NODE_BYTES + name_length + data.map_or(0, |data| data.len());
             node.acl = REMOVED;

@@ -148,13 +148,15 @@ pub fn verify(
     mask: &Mask,
 ) -> Result<Comparison, VerifyError> {
     let cut = cut(model)?;
-    let (start, end) = (log.start(), log.end);
+    let start = log.start();
+    let end = log.end;
     if cut.offset + 1 < start || cut.offset >= end {
         return Err(VerifyError::Outside { offset: cut.offset, start, end });
     }
     if !log.has(cut.offset, cut.epoch) {
         return Err(VerifyError::OtherLog { offset: cut.offset, epoch: cut.epoch });
     }
+
     let kraft = log.image_at(cut.offset + 1)?;
     Ok(compare(model, &kraft, settings, mask))
 }
@@ -169,15 +171,16 @@ pub fn compare(model: &Model, kraft: &Image, settings: &Settings, mask: &Mask) -
         comparison.open.push(format!("{path} {why}: Kafka cannot read this tree, so nothing was compared"));
         return comparison;
     }
+
     let mut zookeeper = Image::new();
     for record in conversion.batches.iter().flatten() {
         if let Err(error) = zookeeper.apply(record) {
             comparison.open.push(format!("the ZooKeeper tree is inconsistent: {error}"));
         }
     }
+
     comparison.partitions(&zookeeper, kraft);
-    let (left, right) = (facts(&zookeeper), facts(kraft));
-    comparison.facts(&left, &right, settings.password_secret.is_some(), mask);
+    comparison.facts(&facts(&zookeeper), &facts(kraft), settings.password_secret.is_some(), mask);
     comparison.producer_ids(model, kraft);
     comparison
 }
@@ -190,6 +193,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
     let topics = image
         .topics()
         .map(|topic| (("topic", topic.name.to_string(), "id".to_owned()), topic.id.to_string()));
+
     let kinds = [("topic config", ResourceType::Topic), ("broker config", ResourceType::Broker)];
     let configs = kinds.into_iter().flat_map(|(kind, resource)| {
         image.configs().names(resource).flat_map(move |name| {
@@ -198,10 +202,12 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
             values.map(move |(key, value)| ((kind, shown.to_owned(), key.clone()), value.clone()))
         })
     });
+
     let quotas = image.quotas().iter().flat_map(|(entity, values)| {
         let name = quota_entity(entity.iter().map(|(kind, name)| (kind, name)));
         values.iter().map(move |(key, value)| (("quota", name.clone(), key.clone()), value.to_string()))
     });
+
     let credentials = image.scram().iter().map(|((mechanism, user), credential)| {
         let value = format!(
             "{:?} {:?} {:?} {}",
@@ -209,10 +215,12 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
         );
         ((CREDENTIAL, user.clone(), self::ScramMechanism::from_wire(*mechanism).name().to_owned()), value)
     });
+
     let acls = image.acls().values().map(|acl| {
         let (resource, entry) = describe_acl(acl);
         (("acl", resource, entry), "there".to_owned())
     });
+
     let tokens = image.tokens().values().flat_map(|token| {
         let mut renewers = token.renewers.clone();
         renewers.sort();
@@ -226,6 +234,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
         ];
         fields.map(|(field, value)| (("delegation token", token.token_id.clone(), field.to_owned()), value))
     });
+
     topics.chain(configs).chain(quotas).chain(credentials).chain(acls).chain(tokens).collect()
 }
 
@@ -265,21 +274,25 @@ impl Comparison {
     ) {
         let mut passwords = 0;
         for key in zookeeper.keys().chain(kraft.keys().filter(|key| !zookeeper.contains_key(key))) {
-            let (left, right) = (zookeeper.get(key), kraft.get(key));
+            let left = zookeeper.get(key);
+            let right = kraft.get(key);
             let (kind, _, field) = key;
             *self.compared.entry(kind).or_default() += 1;
             if left == right {
                 continue;
             }
+
             let is_encrypted = kind.ends_with("config") && is_password(field);
             if is_encrypted && !can_decode && left.is_some() && right.is_some() {
                 passwords += 1;
                 continue;
             }
+
             let is_secret = is_encrypted || *kind == CREDENTIAL;
             let shown = |value: &String| if is_secret { mask.fingerprint(value) } else { value.clone() };
             self.differences.insert(Difference::new(key.clone(), left.map(shown), right.map(shown)));
         }
+
         if passwords > 0 {
             self.open.push(format!(
                 "{passwords} passwords in configurations are encrypted in ZooKeeper, but password.encoder.secret is not given"
@@ -291,12 +304,14 @@ impl Comparison {
         let names = zookeeper.topics_by_name().chain(kraft.topics_by_name()).map(|topic| &topic.name);
         for name in names.collect::<BTreeSet<_>>() {
             let of = |image: &Image| image.topic_by_name(name).map(|topic| topic.partitions.clone());
-            let (left, right) = (of(zookeeper).unwrap_or_default(), of(kraft).unwrap_or_default());
+            let left = of(zookeeper).unwrap_or_default();
+            let right = of(kraft).unwrap_or_default();
             let numbers: BTreeSet<_> = left.keys().chain(right.keys()).collect();
             *self.compared.entry(PARTITION).or_default() += numbers.len();
             for number in numbers {
-                let (left, right) = (left.get(number), right.get(number));
-                self.partition(&format!("{name}-{number}"), left.map(|p| &**p), right.map(|p| &**p));
+                let in_zookeeper = left.get(number).map(|partition| &**partition);
+                let in_kraft = right.get(number).map(|partition| &**partition);
+                self.partition(&format!("{name}-{number}"), in_zookeeper, in_kraft);
             }
         }
     }

@@ -51,13 +51,17 @@ impl Comparison {
         {
             self.brokers.insert(Difference::of_cluster(theirs, ours));
         }
-        let (ours, theirs) = (of_log(log, reported), of_brokers(reported));
-        for key in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
-            let (left, right) = (theirs.get(key), ours.get(key));
-            let is_same_setting = match (key.0, left, right) {
+
+        let in_log = of_log(log, reported);
+        let on_brokers = of_brokers(reported);
+        for key in in_log.keys().chain(on_brokers.keys()).collect::<BTreeSet<_>>() {
+            let (kind, _, field) = key;
+            let left = on_brokers.get(key);
+            let right = in_log.get(key);
+            let is_same_setting = match (*kind, left, right) {
                 // Brokers list only some of their own settings.
                 (BROKER_CONFIG, None, _) => true,
-                (BROKER_CONFIG, Some(left), Some(right)) => is_same_value(&key.2, left, right),
+                (BROKER_CONFIG, Some(left), Some(right)) => is_same_value(field, left, right),
                 _ => false,
             };
             if left == right || is_same_setting {
@@ -65,12 +69,14 @@ impl Comparison {
             }
             self.brokers.insert(Difference::new(key.clone(), left.cloned(), right.cloned()));
         }
+
         for (target, entries) in &reported.configs {
             if let ConfigTarget::Broker(id) = target {
                 self.brokers.extend(entries.iter().filter_map(|entry| not_in_effect(*id, entry, log)));
             }
         }
-        self.compared.insert("facts of brokers", theirs.len());
+
+        self.compared.insert("facts of brokers", on_brokers.len());
         self.open.extend(reported.missing.iter().cloned());
     }
 }
@@ -81,15 +87,18 @@ const BROKER_CONFIG: &str = "broker config";
 /// that rejects one dynamic config applies none of them, and its topics then get another retention, for example.
 fn not_in_effect(id: NodeId, entry: &ConfigEntry, log: &Image) -> Option<Difference> {
     let key = configs::broker_key(&entry.name).filter(|key| !key.is_sensitive() && !entry.is_sensitive)?;
+    if key.update == Update::ReadOnly || entry.is_read_only {
+        return None;
+    }
+
     let dynamic = |resource: &str| log.configs().resource(ResourceType::Broker, resource)?.get(&entry.name);
-    let default = || dynamic("").filter(|_| key.update == Update::ClusterWide);
-    let wanted = dynamic(&id.to_string())
-        .or_else(default)
-        .filter(|_| key.update != Update::ReadOnly && !entry.is_read_only)?;
+    let default = || if key.update == Update::ClusterWide { dynamic("") } else { None };
+    let wanted = dynamic(&id.to_string()).or_else(default)?;
     // In both modes, brokers ignore an invalid value, and security settings without the prefix of a listener.
     if key.check(wanted).is_err() || key.name.starts_with("ssl.") || key.name.starts_with("sasl.") {
         return None;
     }
+
     let is_used = entry.value.as_ref().is_some_and(|used| is_same_value(&entry.name, used, wanted));
     let field = (BROKER_CONFIG, id.to_string(), entry.name.clone());
     (!is_used).then(|| Difference::new(field, entry.value.clone(), Some(wanted.clone())))
@@ -109,6 +118,7 @@ fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         });
         id.into_iter().chain(partitions)
     });
+
     let configs = reported.configs.iter().flat_map(|(target, entries)| {
         let (kind, name) = configured(target);
         let source = match target {
@@ -119,10 +129,12 @@ fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         let own = entries.iter().filter(move |entry| entry.source == source && !is_password(&entry.name));
         own.filter_map(move |entry| Some(((kind, name.clone(), entry.name.clone()), entry.value.clone()?)))
     });
+
     let quotas = reported.quotas.iter().flatten().flat_map(|(entity, values)| {
         let name = quota_entity(entity.0.iter());
         values.iter().map(move |(key, value)| (("quota", name.clone(), key.clone()), value.to_string()))
     });
+
     let acls = reported.acls.iter().flatten().map(|acl| {
         let (resource, entry) = describe_acl(&AccessControlEntryRecord {
             resource_type: acl.resource_type.to_wire(),
@@ -136,12 +148,14 @@ fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         });
         (("acl", resource, entry), "there".to_owned())
     });
+
     let users = reported.users.iter().flatten().flat_map(|(name, credentials)| {
         let key = move |credential: &ScramCredential| {
             (CREDENTIAL, name.clone(), credential.mechanism.name().to_owned())
         };
         credentials.iter().map(move |credential| (key(credential), credential.iterations.to_string()))
     });
+
     topics.chain(configs).chain(quotas).chain(acls).chain(users).collect()
 }
 
@@ -167,6 +181,7 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
             hidden.map(move |entry| (kind, name.clone(), entry.name.clone()))
         })
         .collect();
+
     let listed: BTreeSet<&str> = reported.topics.iter().map(|topic| topic.name.as_str()).collect();
     let is_visible = |topic: &str| !reported.may_hide_topics || listed.contains(topic);
     let is_reported = |key @ (kind, name, field): &Key| match *kind {
@@ -180,17 +195,18 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         "acl" => reported.acls.is_some(),
         _ => false,
     };
+
     let plain = facts(log).into_iter().filter(|(key, _)| is_reported(key));
     let partitions = log.topics().filter(|topic| is_visible(&topic.name)).flat_map(|topic| {
         topic.partitions.iter().flat_map(move |(number, partition)| {
             of_partition(&format!("{}-{number}", topic.name), &partition.replicas, partition.leader)
         })
     });
-    let credentials =
-        log.scram().iter().filter(|_| reported.users.is_some()).map(|((mechanism, user), credential)| {
-            let key = (CREDENTIAL, user.clone(), ScramMechanism::from_wire(*mechanism).name().to_owned());
-            (key, credential.iterations.to_string())
-        });
+    let scram = reported.users.is_some().then(|| log.scram());
+    let credentials = scram.into_iter().flatten().map(|((mechanism, user), credential)| {
+        let key = (CREDENTIAL, user.clone(), ScramMechanism::from_wire(*mechanism).name().to_owned());
+        (key, credential.iterations.to_string())
+    });
     plain.chain(partitions).chain(credentials).collect()
 }
 
