@@ -142,18 +142,20 @@ impl Situation<'_> {
     }
 
     pub(super) fn findings(&self) -> Condition {
-        let (facts, Request { goal, fail_on, .. }) = (self.facts, self.request);
+        let Request { goal, fail_on, .. } = self.request;
         let what = match fail_on {
             Severity::Blocker => "`kr migrate check` finds no blocker of this step",
             _ => "`kr migrate check` finds nothing with the severity of --fail-on",
         };
         let condition = |holds, seen: String| Condition::new(OPEN_FINDINGS.id, what, holds, seen);
         let needs_zookeeper = || condition(None, "needs ZooKeeper".to_owned());
-        let Some(verdict) = &facts.verdict else { return needs_zookeeper() };
+
+        let Some(verdict) = &self.facts.verdict else { return needs_zookeeper() };
         let open = verdict.at_least(Severity::Information, goal.last_step().unwrap_or(Step::Later));
         let open = open.filter(|finding| closes_gate(finding.check.id, finding.severity(), *fail_on));
         let open = open.filter(|finding| !self.is_expected(finding.check.id));
         let open = list(open.map(|finding| format!("{} {}", finding.check.id, finding.symptom.subject)));
+
         if !open.is_empty() {
             condition(Some(false), open)
         } else if verdict.lacks(Input::ZooKeeper) {
@@ -189,7 +191,11 @@ impl Situation<'_> {
         if let Some(refusal) = self.facts.quorum.as_ref().and_then(|quorum| quorum.refusal.as_deref()) {
             return Condition::new(NO_QUORUM.id, WHAT, None, refusal);
         }
-        let restarting = self.request.subject.as_ref().filter(|_| self.is_down());
+
+        let restarting = match &self.request.subject {
+            Some(subject) if self.is_down() => Some(subject),
+            _ => None,
+        };
         match (wait::quorum(self.facts, restarting), leader) {
             (Some(unmet_condition), _) => Condition::new(NO_QUORUM.id, WHAT, Some(false), unmet_condition),
             (None, Some(leader)) => Condition::new(NO_QUORUM.id, WHAT, Some(true), format!("{leader} leads")),
@@ -303,15 +309,19 @@ impl Situation<'_> {
 
     /// Returns a message if the log that was read is an outdated copy of the controllers' log.
     pub(super) fn old_log(&self) -> Option<String> {
-        let (log, quorum) = (self.facts.log.as_ref()?, self.facts.quorum.as_ref()?);
-        let (high_watermark, epoch) = (quorum.high_watermark?, quorum.epoch?);
-        (log.epoch < epoch || log.end + BEHIND_MAX < high_watermark).then(|| {
-        format!(
-            "an old copy of the metadata log: it ends at offset {} of epoch {}, but the controllers are at \
-        {high_watermark} of epoch {epoch}",
-            log.end, log.epoch
-        )
-    })
+        let log = self.facts.log.as_ref()?;
+        let quorum = self.facts.quorum.as_ref()?;
+        let high_watermark = quorum.high_watermark?;
+        let epoch = quorum.epoch?;
+
+        let is_old = log.epoch < epoch || log.end + BEHIND_MAX < high_watermark;
+        is_old.then(|| {
+            format!(
+                "an old copy of the metadata log: it ends at offset {} of epoch {}, but the controllers are at \
+                 {high_watermark} of epoch {epoch}",
+                log.end, log.epoch
+            )
+        })
     }
 
     pub(super) fn partitions(&self) -> Condition {
@@ -322,6 +332,7 @@ impl Situation<'_> {
         let Some(health) = &self.facts.health else {
             return Condition::new("T08", WHAT, None, "needs the brokers: use -b HOST:PORT");
         };
+
         let findings = self.facts.verdict.iter().flat_map(|verdict| &verdict.findings);
         let waived = findings.filter(|finding| finding.check.id == "T08" && finding.waived.is_some());
         let waived: BTreeSet<&String> = waived.map(|finding| &finding.symptom.subject).collect();
@@ -329,6 +340,7 @@ impl Situation<'_> {
             health.out_of_sync.iter().filter(|(_, ids)| !ids.iter().all(|id| self.is_excused(*id)));
         let (accepted, bad): (Vec<&String>, Vec<&String>) =
             unhealthy.map(|(name, _)| name).partition(|name| waived.contains(name));
+
         if bad.is_empty() && !self.silent_brokers().is_empty() {
             return Condition::new(
                 "T08",
@@ -337,9 +349,12 @@ impl Situation<'_> {
                 "a broker that does not answer stays in the ISR for a while",
             );
         }
-        if let Some(hidden) = health.hidden.as_deref().filter(|_| bad.is_empty()) {
+        if bad.is_empty()
+            && let Some(hidden) = health.hidden.as_deref()
+        {
             return Condition::new("T08", WHAT, None, hidden);
         }
+
         let seen = match (bad.is_empty(), accepted.is_empty()) {
             (true, true) => "all are in sync".to_owned(),
             (true, false) => format!("not in sync, but waived: {}", list(&accepted)),

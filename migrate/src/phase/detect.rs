@@ -101,7 +101,8 @@ pub(super) fn has_two_controllers(facts: &Facts) -> bool {
 /// Brokers that answer in KRaft mode, or that a running quorum counts as such.
 pub(super) fn in_kraft_mode(facts: &Facts) -> BTreeSet<i32> {
     let is_led = facts.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_some());
-    let registered = facts.log.iter().filter(|_| is_led).flat_map(|log| &log.brokers);
+    let log = if is_led { facts.log.as_ref() } else { None };
+    let registered = log.into_iter().flat_map(|log| &log.brokers);
     let serving =
         registered.filter(|(_, broker)| !broker.is_migrating && !broker.is_fenced).map(|(id, _)| *id);
     nodes(facts, Mode::Broker).filter_map(|(id, _)| id).chain(serving).collect()
@@ -290,8 +291,11 @@ pub(super) fn next(facts: &Facts, phase: Option<Phase>, pending_brokers: &BTreeS
 
 /// Progress of dual write, if it is active.
 pub(super) fn dual_write(facts: &Facts, phase: Option<Phase>) -> Option<DualWrite> {
-    let is_dual = matches!(phase, Some(Phase::Hybrid | Phase::DualWrite));
-    let migration = facts.zookeeper.as_ref()?.migration().filter(|_| is_dual)?;
+    if !matches!(phase, Some(Phase::Hybrid | Phase::DualWrite)) {
+        return None;
+    }
+
+    let migration = facts.zookeeper.as_ref()?.migration()?;
     let offset = migration.metadata_offset;
     let behind = facts.log.as_ref().map(|log| (log.end - 1 - offset).max(0));
     Some(DualWrite { offset, behind, idle_ms: (facts.now_ms - migration.modified_ms).max(0) })
@@ -340,16 +344,19 @@ fn of_zookeeper(zookeeper: &ZooKeeper, now_ms: i64) -> Vec<String> {
             format!("KRaft controller {} in epoch {}", controller.id, controller.kraft_epoch)
         }
     };
+
     let migration = match &zookeeper.migration {
         None => "does not exist".to_owned(),
         Some(Err(unreadable)) => unreadable.why.clone(),
         Some(Ok(migration)) if migration.metadata_offset <= 0 => "nothing was copied yet".to_owned(),
         Some(Ok(migration)) => {
-            let (offset, epoch) = (migration.metadata_offset, migration.metadata_epoch);
-            let idle = (now_ms - migration.modified_ms).max(0) / 1000;
-            format!("offset {offset} of epoch {epoch}, written {idle} s ago")
+            let offset = migration.metadata_offset;
+            let epoch = migration.metadata_epoch;
+            let idle_seconds = (now_ms - migration.modified_ms).max(0) / 1000;
+            format!("offset {offset} of epoch {epoch}, written {idle_seconds} s ago")
         }
     };
+
     let mut brokers = match zookeeper.brokers.len() {
         0 => "nobody".to_owned(),
         _ => list(zookeeper.brokers.keys()),
@@ -357,6 +364,7 @@ fn of_zookeeper(zookeeper: &ZooKeeper, now_ms: i64) -> Vec<String> {
     if !zookeeper.leftover_brokers.is_empty() {
         let _ = write!(brokers, "; left over without a broker: {}", list(&zookeeper.leftover_brokers));
     }
+
     vec![
         format!("/controller: {controller}"),
         format!("/migration: {migration}"),

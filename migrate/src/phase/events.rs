@@ -28,8 +28,10 @@ impl MigrationEvent {
 
 /// Compares a poll with the previous one. On the first poll, everything is new.
 pub fn events(before: Option<(&Facts, &Assessment)>, now: (&Facts, &Assessment)) -> Vec<MigrationEvent> {
+    let was = before.map(|(_, assessment)| assessment);
+    let (facts, is) = now;
+
     let mut found = Vec::new();
-    let (was, is) = (before.map(|(_, assessment)| assessment), now.1);
     if was.is_none_or(|was| was.phase != is.phase) {
         let text = match is.phase {
             Some(phase) => format!("{phase}: {}", phase.meaning()),
@@ -37,13 +39,16 @@ pub fn events(before: Option<(&Facts, &Assessment)>, now: (&Facts, &Assessment))
         };
         found.push(MigrationEvent::new("phase", None, text));
     }
-    found.extend(of_nodes(before.map(|(facts, _)| facts), now.0));
+
+    found.extend(of_nodes(before.map(|(old_facts, _)| old_facts), facts));
     if was.is_none_or(|was| was.brokers_to_come != is.brokers_to_come) && !is.brokers_to_come.is_empty() {
         found.push(MigrationEvent::new("to-come", None, list(&is.brokers_to_come)));
     }
     found.extend(of_dual_write(was, is));
+
     let none = Vec::new();
-    let (old, new) = (was.map_or(&none, |was| &was.troubles), &is.troubles);
+    let old = was.map_or(&none, |was| &was.troubles);
+    let new = &is.troubles;
     // The text of a problem contains changing numbers, so it is identified by its check and urgency.
     let is_in = |list: &[super::Trouble], one: &super::Trouble| {
         list.iter().any(|other| (other.check, other.urgency) == (one.check, one.urgency))
@@ -96,11 +101,13 @@ fn of_dual_write(was: Option<&Assessment>, is: &Assessment) -> Option<MigrationE
     let late = |assessment: &Assessment| {
         assessment.dual_write.map(|dual| dual.behind.is_some_and(|behind| behind > BEHIND_MAX))
     };
-    let (before, now) = (was.and_then(late), late(is)?);
+    let was_late = was.and_then(late);
+    let is_late = late(is)?;
     let dual = is.dual_write?;
+
     // An outage of ZooKeeper hides it for a while.
     let is_new = was.is_none_or(|was| was.phase < Some(Phase::Hybrid));
-    let text = match (before, now) {
+    let text = match (was_late, is_late) {
         (None, _) if is_new => {
             format!("has started; ZooKeeper has offset {}{}", dual.offset, behind(dual.behind))
         }

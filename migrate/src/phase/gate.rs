@@ -225,9 +225,11 @@ pub fn gate(facts: &Facts, assessment: &Assessment, request: &Request) -> Decisi
 
 /// Returns true if the node has what the step gives it.
 fn is_done(now: &Situation<'_>) -> bool {
-    let (facts, Some(subject)) = (now.facts, &now.request.subject) else { return false };
+    let Some(subject) = &now.request.subject else { return false };
+    let facts = now.facts;
     let seen = subject.node(facts).and_then(|node| node.seen.as_ref().ok());
     let zookeeper = facts.zookeeper.as_ref();
+
     match (now.request.goal, subject) {
         (_, Subject::ControllerNode) => zookeeper.is_some_and(|zookeeper| zookeeper.controller.is_none()),
         (_, Subject::MigrationNode) => zookeeper.is_some_and(|zookeeper| zookeeper.migration.is_none()),
@@ -262,6 +264,7 @@ fn phase(now: &Situation<'_>, is_done: bool) -> Condition {
         _ => (&[Final], "the phase is G: ZooKeeper is no longer used"),
     };
     let phase = now.assessment.phase;
+
     // After half a rollback, new controllers would begin the copy at once.
     let flagged = super::detect::in_migration_mode(now.facts);
     if now.request.goal == Goal::Controllers
@@ -272,6 +275,7 @@ fn phase(now: &Situation<'_>, is_done: bool) -> Condition {
         let seen = format!("brokers {} are in migration mode: finish the rollback", super::list(flagged));
         return Condition::new(WRONG_PHASE.id, what, Some(false), seen);
     }
+
     let seen = phase.map_or_else(|| "it is unknown".to_owned(), |phase| phase.to_string());
     Condition::new(WRONG_PHASE.id, what, phase.map(|phase| phases.contains(&phase)), seen)
 }

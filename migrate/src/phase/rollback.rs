@@ -26,9 +26,11 @@ pub(super) fn phase(now: &Situation<'_>) -> Vec<Condition> {
 
 /// Returns true if the step has nothing to do for the node.
 pub(super) fn is_done(now: &Situation<'_>) -> bool {
-    let (facts, Some(subject)) = (now.facts, &now.request.subject) else { return false };
+    let Some(subject) = &now.request.subject else { return false };
+    let facts = now.facts;
     let seen = subject.node(facts).and_then(|node| node.seen.as_ref().ok());
     let zookeeper = facts.zookeeper.as_ref();
+
     match (now.request.goal, subject) {
         _ if now.is_left_out(subject) => true,
         (_, Subject::ControllerNode) => {
@@ -46,7 +48,9 @@ pub(super) fn is_done(now: &Situation<'_>) -> bool {
 
 /// Returns the conditions of a change besides its phase.
 pub(super) fn health(now: &Situation<'_>) -> Vec<Condition> {
-    let (facts, request) = (now.facts, now.request);
+    let facts = now.facts;
+    let request = now.request;
+
     let mut all = Vec::new();
     match (request.goal, &request.subject) {
         (Goal::Handover, Some(Subject::ControllerNode)) => all.push(are_stopped(facts)),
@@ -94,12 +98,14 @@ fn is_reversible(now: &Situation<'_>) -> Condition {
     if now.assessment.phase == Some(Phase::Final) {
         return condition(Some(false), "G final: there is no way back");
     }
+
     // The controllers need not be asked if ZooKeeper shows no trace of them.
     let is_enough =
         |zk: &&ZooKeeper| facts.quorum.is_some() || zk.is_led_by_broker() && zk.migration.is_none();
     let Some(zookeeper) = facts.zookeeper.as_ref().filter(is_enough) else {
         return condition(None, "needs ZooKeeper and the controllers: use --zookeeper and --controllers");
     };
+
     let unflagged =
         list(controllers(facts).into_iter().filter(|(_, is_ready)| !is_ready).map(|(name, _)| name));
     if !unflagged.is_empty() && is_led_by_kraft(facts) {
@@ -107,6 +113,7 @@ fn is_reversible(now: &Situation<'_>) -> Condition {
             format!("finalizing has started: restart controllers {unflagged} with the migration flag first");
         return condition(Some(false), &seen);
     }
+
     let is_current = facts.log.as_ref().and_then(LogFacts::committed).is_some() && now.old_log().is_none();
     let answers = || facts.nodes.iter().filter_map(|node| node.seen.as_ref().ok());
     let is_zookeeper_only =
@@ -117,6 +124,7 @@ fn is_reversible(now: &Situation<'_>) -> Condition {
         let phase = now.assessment.phase.map(|phase| phase.to_string());
         return condition(Some(true), phase.as_deref().unwrap_or("no broker runs in KRaft mode"));
     }
+
     match facts.quorum.as_ref().and_then(|quorum| quorum.refusal.as_deref()) {
         Some(refusal) => condition(None, refusal),
         None if answers().all(|seen| seen.mode() == Mode::Controller) => {

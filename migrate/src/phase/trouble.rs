@@ -143,6 +143,7 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
     let (Some(verdict), Some(last)) = (&facts.verdict, last) else { return Vec::new() };
     let mut findings: Vec<&Finding> = verdict.at_least(Severity::Error, last).collect();
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
+
     let mut found: Vec<(Trouble, usize)> = Vec::new();
     for finding in findings {
         let Finding { check, symptom, .. } = finding;
@@ -150,6 +151,7 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
             *more += 1;
             continue;
         }
+
         // An old cluster is healthy as long as its migration has not begun.
         let awaits_upgrade = assessment.phase == Some(Phase::ZooKeeper) && ABOUT_RELEASE.contains(&check.id);
         let is_stuck = finding.severity() == Severity::Blocker && !awaits_upgrade;
@@ -157,6 +159,7 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
         let what = format!("{}: {} {}", check.title, symptom.subject, symptom.evidence);
         found.push((Trouble::new(urgency, check.id, what, finding.fix()), 0));
     }
+
     let with_more = |(trouble, more): (Trouble, usize)| match more {
         0 => trouble,
         _ => Trouble { what: format!("{}; and {more} more", trouble.what), ..trouble },
@@ -239,6 +242,7 @@ fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     facts.quorum.as_ref().filter(|quorum| quorum.leader.is_none() && quorum.refusal.is_none())?;
     let controllers = || facts.nodes.iter().filter(|node| node.is_controller);
     let is_silent = controllers().all(|node| node.seen.is_err());
+
     let (urgency, what, remedy) = match assessment.phase? {
         // Controllers create /migration when they start, even if they never elect a leader.
         Phase::ZooKeeper if facts.zookeeper.as_ref()?.migration()?.metadata_offset <= 0 => (
@@ -279,7 +283,10 @@ fn no_broker_is_kraft(facts: &Facts) -> bool {
 }
 
 fn zookeeper_unreachable(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
-    let outage = facts.outage.as_ref().filter(|_| assessment.phase != Some(Phase::Final))?;
+    if assessment.phase == Some(Phase::Final) {
+        return None;
+    }
+    let outage = facts.outage.as_ref()?;
     let remedy = "start a majority of its servers before you restart anything else";
     Some(Trouble::new(Urgency::Stuck, "O02", outage, remedy))
 }
@@ -348,7 +355,8 @@ fn started_without_flag(facts: &Facts, assessment: &Assessment) -> Option<Troubl
 
 /// At startup, controllers create `/migration` in the chroot of their own `zookeeper.connect`.
 fn wrong_chroot(facts: &Facts, _: &Assessment) -> Option<Trouble> {
-    let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
+    let zookeeper = facts.zookeeper.as_ref()?;
+    let log = facts.log.as_ref()?;
     let waits = log.committed() == Some(Migration::Pre) && facts.now_ms - log.changed_ms > MAX_IDLE_MS;
     (waits && zookeeper.migration.is_none()).then(|| {
         let what = "the controllers wait for brokers, but not here: /migration does not exist";
@@ -358,7 +366,8 @@ fn wrong_chroot(facts: &Facts, _: &Assessment) -> Option<Trouble> {
 }
 
 fn newer_controller(facts: &Facts, _: &Assessment) -> Option<Trouble> {
-    let (controller, log) = (facts.zookeeper.as_ref()?.controller()?, facts.log.as_ref()?);
+    let controller = facts.zookeeper.as_ref()?.controller()?;
+    let log = facts.log.as_ref()?;
     let is_old = log.committed() == Some(Migration::Pre) && controller.kraft_epoch > log.epoch;
     is_old.then(|| {
         let what = format!(
@@ -400,7 +409,9 @@ fn absent_brokers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
 
 /// Detects brokers that have run with the flag for a while but are not registered with the controllers.
 fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
-    let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
+    let zookeeper = facts.zookeeper.as_ref()?;
+    let log = facts.log.as_ref()?;
+
     let is_waiting = |id: &i32| {
         let since = zookeeper.brokers.get(id);
         since.is_some_and(|since| facts.now_ms - since > MAX_IDLE_MS) && !log.brokers.contains_key(id)
@@ -409,12 +420,13 @@ fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     let tried = seen.filter(|(_, seen)| seen.mode() == Mode::ZooKeeper && seen.is_migration_ready);
     let waiting: Vec<_> = tried.filter(|(id, _)| is_waiting(id)).collect();
     let ids = list(waiting.iter().map(|(id, _)| id));
+
     let level = log.metadata_version;
-    let other = |seen: &KafkaNode| {
+    let other_protocol = |seen: &KafkaNode| {
         let protocol = seen.settings.as_ref()?.get("inter.broker.protocol.version")?;
         (version_level(protocol) != level).then(|| protocol.clone())
     };
-    if let Some(protocol) = waiting.iter().find_map(|(_, seen)| other(seen)) {
+    if let Some(protocol) = waiting.iter().find_map(|(_, seen)| other_protocol(seen)) {
         let formatted = level.and_then(version_name).unwrap_or("another version");
         let what = format!(
             "brokers {ids} cannot register: their inter.broker.protocol.version is {protocol}, but the controllers were \
@@ -423,6 +435,7 @@ fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
         let remedy = "format the controllers again with --release-version set to the version of the brokers";
         return Some(Trouble::new(Urgency::Stuck, "V03", what, remedy));
     }
+
     (!waiting.is_empty()).then(|| {
         let what = format!("brokers {ids} are in migration mode, but the controllers do not know them");
         Trouble::of(Urgency::Stuck, &NOT_REGISTERED, what)
@@ -431,7 +444,8 @@ fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
 
 /// Detects a copy that does not start although all brokers are registered.
 fn copy_not_started(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
-    let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
+    let zookeeper = facts.zookeeper.as_ref()?;
+    let log = facts.log.as_ref()?;
     let is_complete = assessment.phase == Some(Phase::Brokers) && assessment.brokers_to_come.is_empty();
     if !is_complete || facts.now_ms - log.changed_ms < STUCK_AFTER_MS {
         return None;
@@ -468,6 +482,7 @@ fn brokers_down(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let mut running: BTreeSet<i32> = responding.filter_map(|node| node.id).collect();
     let has_responses = !running.is_empty();
     running.extend(zookeeper.iter().flat_map(|zookeeper| zookeeper.brokers.keys()));
+
     // Each broker with the time at which it was fenced, or 0 if that is unknown.
     let mut down: Vec<(i32, i64)> = match &facts.log {
         Some(log) => {
@@ -481,6 +496,7 @@ fn brokers_down(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
         None => return None,
     };
     down.retain(|(id, _)| !running.contains(id));
+
     // A broker without replicas may have been decommissioned.
     let is_alarm = |(id, since_ms): &(i32, i64)| {
         facts.now_ms - since_ms > MAX_IDLE_MS && assigned.is_none_or(|assigned| assigned.contains(id))

@@ -8,15 +8,19 @@ use crate::timeline::Phase;
 /// Describes the missing condition of a phase; `None` if the next step may start. Controllers count only if they were
 /// given: no one should continue with half a quorum.
 pub fn unmet_condition(wanted: Phase, facts: &Facts) -> Option<String> {
-    if let Some(outage) = facts.outage.as_ref().filter(|_| wanted != Phase::Final) {
+    if wanted != Phase::Final
+        && let Some(outage) = &facts.outage
+    {
         return Some(outage.clone());
     }
+
     // At startup, controllers create `/migration` in the chroot of their own `zookeeper.connect`.
     let is_elsewhere = facts.zookeeper.as_ref().is_some_and(|zookeeper| zookeeper.migration.is_none());
     if matches!(wanted, Phase::Controllers | Phase::Brokers) && is_elsewhere {
         let what = "/migration does not exist here (Q09): controllers and brokers must have the same zookeeper.connect";
         return Some(what.to_owned());
     }
+
     let needs_all = matches!(wanted, Phase::Controllers | Phase::Hybrid | Phase::DualWrite | Phase::Final);
     if needs_all { quorum(facts, None) } else { None }
 }

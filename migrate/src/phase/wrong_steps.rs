@@ -7,7 +7,11 @@ use crate::timeline::Phase;
 
 /// A broker in ZooKeeper mode elects itself as soon as `/controller` is missing, whatever the KRaft controllers do.
 pub(super) fn two_controllers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
-    let broker = facts.zookeeper.as_ref()?.controller().filter(|_| has_two_controllers(facts))?.id;
+    let broker = facts.zookeeper.as_ref()?.controller()?.id;
+    if !has_two_controllers(facts) {
+        return None;
+    }
+
     let what = format!(
         "there are two controllers: broker {broker} holds /controller, but the cluster has moved to the KRaft \
         controllers; clients see different metadata on different brokers"
