@@ -147,10 +147,11 @@ impl<'a> Cluster<'a> {
     /// Returns the listeners of a node that have a specific host: from its file, then from ZooKeeper.
     fn listeners<'f>(&'f self, file: &'f File) -> Vec<Listener<'f>> {
         let own = ["advertised.listeners", "listeners"].map(|key| file.properties.listeners(key));
-        let model = self.model.filter(|_| !file.is_controller);
+        let model = if file.is_controller { None } else { self.model };
         let broker = model.and_then(|model| model.brokers.get(&file.id.to_string())?.as_ref().ok());
         let registered = broker.into_iter().flat_map(|broker| &broker.endpoints);
         let registered = registered.filter_map(|endpoint| Listener::parse(endpoint));
+
         let is_resolved =
             |listener: &Listener<'_>| listener.is_one_address() && !listener.host.contains("${");
         own.into_iter().flatten().chain(registered).filter(is_resolved).collect()

@@ -33,6 +33,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
     notes.push(format!(
         "times are estimates, based on {restart} and {COPIED_PER_MINUTE} copied partitions per minute"
     ));
+
     let mut steps = vec![
         prepare(cluster),
         controllers(cluster),
@@ -52,6 +53,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         };
         steps[step].blockers.push(blocker.clone());
     }
+
     let is_measured = cluster.restart_seconds.is_some();
     Runbook {
         title: "From ZooKeeper to KRaft".to_owned(),
@@ -114,6 +116,7 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
         cluster.compare_brokers(),
         run(TRY_ZOOKEEPER_SHELL),
     ];
+
     let signals = vec!["no blockers, and every replica in sync".to_owned()];
     let way_back = "not needed: nothing was changed".to_owned();
     let title = "Check the cluster, and back it up";

@@ -128,9 +128,10 @@ fn in_zookeeper(facts: &Facts<'_>) -> Vec<CleanupStep> {
         let nodes = facts.nodes.iter().filter(|node| node.mode() == Mode::ZooKeeper);
         return nodes.map(|node| old(node.name())).collect();
     };
+
     let mut found: Vec<CleanupStep> =
         model.brokers.keys().map(|id| old(format!("/brokers/ids/{id}"))).collect();
-    let first = match End::of(facts, model) {
+    let precondition = match End::of(facts, model) {
         // The data in ZooKeeper is still needed, by the cluster or for a rollback.
         End::Open(why) => {
             let fix = "finish it first; `kr migrate status` shows the next step. Delete nothing in ZooKeeper";
@@ -145,15 +146,17 @@ fn in_zookeeper(facts: &Facts<'_>) -> Vec<CleanupStep> {
         End::Final => "",
         End::Unknown => "when --controllers or --metadata-dir show that the migration is over: ",
     };
+
     for path in ["/controller", "/migration"] {
         if tree.get(path).is_some() {
-            let fix = format!("{first}zookeeper-shell.sh <zookeeper.connect> delete {path}");
+            let fix = format!("{precondition}zookeeper-shell.sh <zookeeper.connect> delete {path}");
             found.push(to_do(Severity::Warning, path, "it is not deleted automatically", fix));
         }
     }
     if tree.get("/brokers").is_some() {
-        let fix =
-            format!("{first}keep a backup, then delete the chroot, or stop ZooKeeper if no one else uses it");
+        let fix = format!(
+            "{precondition}keep a backup, then delete the chroot, or stop ZooKeeper if no one else uses it"
+        );
         found.push(to_do(Severity::Information, "/", format!("{} unused nodes", tree.len()), fix));
     }
     found
@@ -204,6 +207,7 @@ fn of_log(log: &MetadataLog) -> Vec<CleanupStep> {
             "run `kr feature upgrade --release 3.9`",
         ));
     }
+
     for topic in image.configs().names(ResourceType::Topic) {
         for (key, value) in image.configs().resource(ResourceType::Topic, topic).into_iter().flatten() {
             let why = match configs::topic_key(key) {

@@ -51,10 +51,12 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         Stage::Kraft => vec![to_migration_mode(cluster), hand_over(cluster), to_zookeeper(cluster)],
     };
     for ((step, letter), number) in steps.iter_mut().zip('a'..).zip(1..) {
-        (step.label, step.name) = (number.to_string(), number.to_string());
+        step.label = number.to_string();
+        step.name = number.to_string();
         // Release 0.1 named the steps with letters, which now denote phases.
         step.step = letter.to_string();
     }
+
     let mut notes = vec![
         "save the output: it has the content of /migration and /controller".to_owned(),
         "with zookeeper.set.acl, only Kafka's own identity or ZooKeeper's super user may delete these nodes"
@@ -66,6 +68,7 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
             .to_owned(),
     ];
     notes.extend(cluster.missing_credentials());
+
     Ok(Runbook {
         title: "Back to ZooKeeper".to_owned(),
         notes,

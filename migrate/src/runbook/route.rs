@@ -148,33 +148,37 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
 
 /// Returns the changes with which the new release behaves like the old one.
 fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
-    let (mut settings, mut quotas) = (Vec::new(), BTreeSet::new());
+    let mut settings = Vec::new();
     if facts.broker_files().map(|file| file.get(PROTOCOL_VERSION)).min().flatten().is_none() {
         let line = software.line.map(|(major, minor)| format!("{major}.{minor}"));
         let version = software.protocol.clone().or(line).unwrap_or_else(|| "CURRENT_VERSION".to_owned());
         settings.push(format!("every broker: {PROTOCOL_VERSION}={version}"));
     }
-    for file in facts.broker_files().filter(|_| software.line < Some((3, 0))) {
-        for replacement in kafka2::replacements(file) {
-            let is_shared =
-                facts.broker_files().all(|other| kafka2::replacements(other).contains(&replacement));
-            let line = format!(
-                "{}: {}={}",
-                if is_shared { "every broker" } else { &file.name },
-                replacement.0,
-                replacement.1
-            );
-            if !settings.contains(&line) {
-                settings.push(line);
+
+    let mut quotas = BTreeSet::new();
+    if software.line < Some((3, 0)) {
+        for file in facts.broker_files() {
+            for replacement in kafka2::replacements(file) {
+                let is_shared =
+                    facts.broker_files().all(|other| kafka2::replacements(other).contains(&replacement));
+                let target = if is_shared { "every broker" } else { &file.name };
+                let (key, value) = replacement;
+                let line = format!("{target}: {key}={value}");
+                if !settings.contains(&line) {
+                    settings.push(line);
+                }
             }
+            quotas
+                .extend(kafka2::QUOTA_KEYS.iter().filter_map(|(old, new)| Some((old, new, file.get(old)?))));
         }
-        quotas.extend(kafka2::QUOTA_KEYS.iter().filter_map(|(old, new)| Some((old, new, file.get(old)?))));
     }
+
     let quotas = quotas.into_iter().map(|(old, new, value)| {
         step(format!("replace {old} by the default quota {new}={value} for client ids"))
     });
     let advice = "set these lines in the files of the brokers, and do not restart them yet".to_owned();
-    quotas.chain(Some(UpgradeStep { advice, settings }).filter(|step| !step.settings.is_empty())).collect()
+    let edit_files = (!settings.is_empty()).then_some(UpgradeStep { advice, settings });
+    quotas.chain(edit_files).collect()
 }
 
 fn to_kafka_4(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {

@@ -19,12 +19,14 @@ pub fn markdown(runbook: &Runbook) -> String {
         "\nThe commands below use these functions:\n\n```sh\n{}```\n",
         definitions(&runbook.variables)
     );
+
     for step in &runbook.steps {
         let time = step.minutes.map_or(String::new(), |minutes| format!(" (estimate: {minutes} min)"));
         let _ = write!(text, "\n## {}: {}{time}\n\n", step.label, plain(&step.title));
         for blocker in &step.blockers {
             let _ = writeln!(text, "- [ ] **solve first:** {}", plain(blocker));
         }
+
         for action in &step.actions {
             let _ = match &action.command {
                 Some(command) => writeln!(text, "- [ ] {}", code(command)),
@@ -35,10 +37,12 @@ pub fn markdown(runbook: &Runbook) -> String {
                 let _ = write!(text, "\n  ```diff\n{diff}  ```\n\n");
             }
         }
-        for (title, lines) in [("Expected result", &step.signals), ("Before the next step", &step.gate)] {
+
+        let sections =
+            [("Expected result", &step.signals, false), ("Before the next step", &step.gate, true)];
+        for (title, lines, is_command) in sections {
             if !lines.is_empty() {
                 let _ = write!(text, "\n{title}:\n\n");
-                let is_command = title.starts_with("Before");
                 for line in lines {
                     let _ = if is_command {
                         writeln!(text, "- [ ] {}", code(line))
@@ -71,7 +75,8 @@ pub fn plain(text: &str) -> String {
 /// Formats a command as inline code that no backtick or line break in it can end.
 fn code(command: &str) -> String {
     let longest = command.split(|c| c != '`').map(str::len).max().unwrap_or(0);
-    let (fence, blank) = ("`".repeat(longest + 1), if longest > 0 { " " } else { "" });
+    let fence = "`".repeat(longest + 1);
+    let blank = if longest > 0 { " " } else { "" };
     format!("{fence}{blank}{}{blank}{fence}", escape(command))
 }
 
