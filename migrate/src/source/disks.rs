@@ -132,12 +132,15 @@ fn parts(name: &str) -> Option<(String, i32, Use)> {
 pub fn is_tmp_executable(mounts: &str) -> bool {
     let mounts = mounts.lines().filter_map(|line| {
         let mut fields = line.split(' ').skip(1);
-        let (mount_point, _kind, options) = (fields.next()?, fields.next()?, fields.next()?);
+        let mount_point = fields.next()?;
+        let _kind = fields.next()?;
+        let options = fields.next()?;
         matches!(mount_point, "/" | "/tmp").then_some((mount_point, options))
     });
+
     // The mount with the longest path applies, and the last one if there are several.
-    let counts = mounts.max_by_key(|(mount_point, _)| mount_point.len());
-    counts.is_none_or(|(_, options)| options.split(',').all(|option| option != "noexec"))
+    let effective = mounts.max_by_key(|(mount_point, _)| mount_point.len());
+    effective.is_none_or(|(_, options)| options.split(',').all(|option| option != "noexec"))
 }
 
 #[cfg(test)]

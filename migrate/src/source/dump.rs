@@ -177,6 +177,7 @@ impl<'de> Visitor<'de> for Document {
         let mut dump = Dump { from: "a dump".to_owned(), ..Dump::default() };
         let mut nodes = Nodes::default();
         let mut unreadable = Vec::new();
+
         while let Some(key) = map.next_key::<String>()? {
             match key.as_str() {
                 "kind" => {
@@ -200,6 +201,7 @@ impl<'de> Visitor<'de> for Document {
                 }
             }
         }
+
         dump.tree = nodes.tree;
         unreadable.into_iter().for_each(|path| dump.tree.mark_unreadable(path));
         Ok(dump)
@@ -218,13 +220,16 @@ struct Nodes {
 impl Nodes {
     fn put(&mut self, path: String, node: &WrittenNode) -> Result<(), String> {
         let data = node.bytes().map_err(|why| format!("node {path:?} {why}"))?;
-        let (stat, acl) = (node.stat, node.acl.clone().unwrap_or_else(Acl::open));
+        let stat = node.stat;
+        let acl = node.acl.clone().unwrap_or_else(Acl::open);
         let failed = |error: TreeError| format!("node {path:?} {error}");
+
         if path == "/" || self.made_up.remove(&path) {
             self.tree.set_acl(&path, acl).map_err(failed)?;
             self.tree.set_data(&path, data).map_err(failed)?.stat = stat;
             return Ok(());
         }
+
         let mut made = self.tree.create(&path, data.clone(), acl.clone(), stat);
         if made == Err(TreeError::NoParent) {
             for (at, _) in path.match_indices('/').skip(1) {

@@ -165,8 +165,10 @@ impl LogFacts {
             },
             _ => return,
         };
+
         if let Some(broker) = self.brokers.get_mut(&id.0) {
-            (broker.is_fenced, broker.since_ms) = (is_fenced, at_ms);
+            broker.is_fenced = is_fenced;
+            broker.since_ms = at_ms;
             broker.has_served |= !is_fenced;
         }
     }

@@ -121,6 +121,7 @@ impl Logs {
         if let Some((fault_file, kind, fault)) = self.fault.take() {
             self.add_fault(fault_file, kind, &fault, line);
         }
+
         if line.contains(STARTED) {
             self.faults.remove(file);
             self.retries.remove(file);

@@ -233,19 +233,22 @@ impl MetadataLog {
             let Some(batch) = batches.next() else { return Ok(()) };
             let broken = |source| MetadataLogError::Batch { path: path.to_owned(), at, source };
             let batch = batch.map_err(broken)?;
+
             let header = &batch.header;
             if header.next_offset() <= self.end {
                 continue;
             }
             if header.base_offset > self.end {
-                let (end, start) = (self.end, header.base_offset);
-                return Err(MetadataLogError::Gap { end, start, path: path.to_owned() });
+                let start = header.base_offset;
+                return Err(MetadataLogError::Gap { end: self.end, start, path: path.to_owned() });
             }
+
             batch.verify_crc().map_err(broken)?;
             self.end = header.next_offset();
             if header.attributes.is_control() {
                 continue;
             }
+
             let payload = batch.payload(Limit::default()).map_err(broken)?;
             let mut records = Vec::new();
             for record in payload.records() {
@@ -255,6 +258,7 @@ impl MetadataLog {
                 let value = record.value.unwrap_or_default();
                 records.push(MetadataRecord::decode(value).map_err(malformed)?.0);
             }
+
             self.batches.push(LogBatch {
                 base_offset: header.base_offset,
                 epoch: header.partition_leader_epoch,
@@ -271,17 +275,18 @@ type Files = Vec<(Offset, PathBuf)>;
 /// Returns the segments and the checkpoints in a directory.
 fn files(path: &Path) -> Result<(Files, Files), MetadataLogError> {
     let failed = ReadError::at(path);
-    let (mut segments, mut checkpoints) = (Vec::new(), Vec::new());
+    let mut segments = Vec::new();
+    let mut checkpoints = Vec::new();
     for entry in fs::read_dir(path).map_err(&failed)? {
         let file = entry.map_err(&failed)?.path();
         let name = file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        let (segment, snapshot) = (name.ends_with(SEGMENT), name.ends_with(CHECKPOINT));
         match offset_of(&file) {
-            Some(offset) if segment => segments.push((offset, file)),
-            Some(offset) if snapshot => checkpoints.push((offset, file)),
+            Some(offset) if name.ends_with(SEGMENT) => segments.push((offset, file)),
+            Some(offset) if name.ends_with(CHECKPOINT) => checkpoints.push((offset, file)),
             _ => {}
         }
     }
+
     segments.sort();
     checkpoints.sort();
     Ok((segments, checkpoints))

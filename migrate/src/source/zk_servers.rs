@@ -36,7 +36,9 @@ impl ZkServer {
         let word = |word: &'static str| send_command(address, word, tunnel, timeout);
         let srvr = word("srvr").await?;
         // For words that are not allowed, the server returns a sentence, which contains no values.
-        let (mntr, cons) = (word("mntr").await.unwrap_or_default(), word("cons").await.unwrap_or_default());
+        let mntr = word("mntr").await.unwrap_or_default();
+        let cons = word("cons").await.unwrap_or_default();
+
         let server = Self::read(address, &srvr, &mntr, &cons);
         if server.version.is_empty() {
             let reply = srvr.lines().next().unwrap_or("nothing").to_owned();
@@ -86,8 +88,9 @@ impl ZkServer {
 
 async fn send_command(address: &str, word: &str, tunnel: &Tunnel, timeout: Duration) -> io::Result<String> {
     // An address without a port would get that of Kafka.
-    let parsed = address.parse().ok().filter(|_| address.contains(':'));
+    let parsed = if address.contains(':') { address.parse().ok() } else { None };
     let address = parsed.ok_or_else(|| io::Error::other("the address is not HOST:PORT"))?;
+
     let exchange = async {
         let mut stream = dial(&address, tunnel).await?.stream;
         stream.write_all(word.as_bytes()).await?;

@@ -47,8 +47,10 @@ impl Members {
     /// # Errors
     /// Returns the error of the first server if no server has a readable tree.
     pub fn load(&self) -> Result<(&Path, Loaded), ZkFilesError> {
-        let (mut newest, mut failure): (Option<(&Path, Loaded)>, _) = (None, None);
-        let (mut older, mut notes) = (Vec::new(), Vec::new());
+        let mut newest: Option<(&Path, Loaded)> = None;
+        let mut failure = None;
+        let mut older = Vec::new();
+        let mut notes = Vec::new();
         for (path, files) in &self.members {
             match (files.load(), newest.take()) {
                 (Err(error), before) => {
@@ -67,6 +69,7 @@ impl Members {
                 }
             }
         }
+
         let Some((path, mut loaded)) = newest else {
             return Err(failure.expect("at least one directory was read, and all failed"));
         };

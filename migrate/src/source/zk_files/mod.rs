@@ -236,7 +236,8 @@ fn each(path: &Path, mut visit: impl FnMut(Transaction) -> bool) -> Result<(), L
 /// Returns true if no transaction can be missing between the two. The upper half of a zxid is the leader's epoch, the
 /// lower half counts the transactions of that leader.
 fn follows(last: i64, next: i64) -> bool {
-    let (epoch, next_epoch) = (last >> 32, next >> 32);
+    let epoch = last >> 32;
+    let next_epoch = next >> 32;
     next_epoch > epoch || (next_epoch == epoch && next == last + 1)
 }
 

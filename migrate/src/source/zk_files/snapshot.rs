@@ -98,14 +98,21 @@ fn node<R: Read>(
 }
 
 fn stat<R: Read>(reader: &mut JuteReader<R>) -> Result<Stat, JuteError> {
-    let (czxid, mzxid, ctime_ms, mtime_ms) = (reader.i64()?, reader.i64()?, reader.i64()?, reader.i64()?);
-    let (version, cversion, aversion) = (reader.i32()?, reader.i32()?, reader.i32()?);
-    let (ephemeral_owner, pzxid) = (reader.i64()?, reader.i64()?);
+    let czxid = reader.i64()?;
+    let mzxid = reader.i64()?;
+    let ctime_ms = reader.i64()?;
+    let mtime_ms = reader.i64()?;
+    let version = reader.i32()?;
+    let cversion = reader.i32()?;
+    let aversion = reader.i32()?;
+    let ephemeral_owner = reader.i64()?;
+    let pzxid = reader.i64()?;
     Ok(Stat { czxid, mzxid, pzxid, ctime_ms, mtime_ms, version, cversion, aversion, ephemeral_owner })
 }
 
 fn seal<R: Read>(reader: &mut JuteReader<R>) -> Result<(), SnapshotError> {
-    let (at, expected) = (reader.position(), reader.checksum());
+    let at = reader.position();
+    let expected = reader.checksum();
     if reader.i64()? != expected || reader.string()? != "/" {
         return Err(SnapshotError::Invalid(format!("its checksum at byte {at} does not match")));
     }

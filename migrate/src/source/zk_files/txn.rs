@@ -97,8 +97,11 @@ impl Transaction {
         let mut reader = JuteReader::new(bytes);
         let session = reader.i64()?;
         let _cxid = reader.i32()?;
-        let (zxid, time_ms, kind) = (reader.i64()?, reader.i64()?, reader.i32()?);
-        let change = if kind == 14 {
+        let zxid = reader.i64()?;
+        let time_ms = reader.i64()?;
+        let kind = reader.i32()?;
+
+        let change = if kind == op_code::MULTI {
             Change::Multi(reader.vector(|reader| {
                 let kind = reader.i32()?;
                 let data = reader.buffer()?.unwrap_or_default();
@@ -114,31 +117,52 @@ impl Transaction {
 /// Parses the body of a transaction that is not a `Multi`.
 fn change<R: Read>(reader: &mut JuteReader<R>, kind: i32, session: i64) -> Result<Change, JuteError> {
     Ok(match kind {
-        1 | 15 | 19 | 21 => {
-            let (path, data, acl) = (reader.string()?, reader.buffer()?, reader.acl()?);
-            let mut owner = 0;
-            if matches!(kind, 1 | 15) && reader.bool()? {
-                owner = session;
-            }
+        op_code::CREATE | op_code::CREATE2 | op_code::CREATE_CONTAINER | op_code::CREATE_TTL => {
+            let path = reader.string()?;
+            let data = reader.buffer()?;
+            let acl = reader.acl()?;
+            let is_ephemeral = matches!(kind, op_code::CREATE | op_code::CREATE2) && reader.bool()?;
             let parent_cversion = match reader.i32() {
-                Ok(version) => Some(version).filter(|version| *version != -1),
-                Err(JuteError::Truncated { .. }) => None,
+                Ok(-1) | Err(JuteError::Truncated { .. }) => None,
+                Ok(version) => Some(version),
                 Err(error) => return Err(error),
             };
-            match kind {
-                19 => owner = CONTAINER,
-                21 => owner = (TTL_MARK << 56) | (reader.i64()? & 0x00ff_ffff_ffff_ffff),
-                _ => {}
-            }
+
+            let owner = match kind {
+                op_code::CREATE_CONTAINER => CONTAINER,
+                op_code::CREATE_TTL => (TTL_MARK << 56) | (reader.i64()? & 0x00ff_ffff_ffff_ffff),
+                _ if is_ephemeral => session,
+                _ => 0,
+            };
             Change::Create { path, data, acl, owner, parent_cversion }
         }
-        2 | 20 => Change::Delete { path: reader.string()? },
-        5 | 16 => Change::SetData { path: reader.string()?, data: reader.buffer()?, version: reader.i32()? },
-        7 => Change::SetAcl { path: reader.string()?, acl: reader.acl()?, version: reader.i32()? },
-        -10 => Change::CreateSession { timeout_ms: reader.i32()? },
-        -11 => Change::CloseSession,
+        op_code::DELETE | op_code::DELETE_CONTAINER => Change::Delete { path: reader.string()? },
+        op_code::SET_DATA | op_code::RECONFIG => {
+            Change::SetData { path: reader.string()?, data: reader.buffer()?, version: reader.i32()? }
+        }
+        op_code::SET_ACL => {
+            Change::SetAcl { path: reader.string()?, acl: reader.acl()?, version: reader.i32()? }
+        }
+        op_code::CREATE_SESSION => Change::CreateSession { timeout_ms: reader.i32()? },
+        op_code::CLOSE_SESSION => Change::CloseSession,
         _ => Change::Other,
     })
+}
+
+/// Transaction types, from `ZooDefs.OpCode` in ZooKeeper.
+mod op_code {
+    pub(super) const CREATE: i32 = 1;
+    pub(super) const DELETE: i32 = 2;
+    pub(super) const SET_DATA: i32 = 5;
+    pub(super) const SET_ACL: i32 = 7;
+    pub(super) const MULTI: i32 = 14;
+    pub(super) const CREATE2: i32 = 15;
+    pub(super) const RECONFIG: i32 = 16;
+    pub(super) const CREATE_CONTAINER: i32 = 19;
+    pub(super) const DELETE_CONTAINER: i32 = 20;
+    pub(super) const CREATE_TTL: i32 = 21;
+    pub(super) const CREATE_SESSION: i32 = -10;
+    pub(super) const CLOSE_SESSION: i32 = -11;
 }
 
 /// Tree with its sessions, to which transactions are applied.
@@ -207,7 +231,8 @@ impl Replay {
             Change::SetData { path, data, version } => {
                 if let Ok(node) = self.tree.set_data(path, data.clone().map(Vec::into_boxed_slice)) {
                     node.stat.version = *version;
-                    (node.stat.mzxid, node.stat.mtime_ms) = (at.zxid, at.time_ms);
+                    node.stat.mzxid = at.zxid;
+                    node.stat.mtime_ms = at.time_ms;
                 }
             }
             Change::SetAcl { path, acl, version } => {

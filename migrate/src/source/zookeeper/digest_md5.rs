@@ -59,7 +59,8 @@ pub(super) fn respond(login: &DigestLogin, challenge: &[u8], nonce: &str) -> Res
 fn proof(secret: &[u8], (server_nonce, nonce): (&str, &str), request: &str) -> String {
     let mut session = Md5::digest(secret).to_vec();
     session.extend(format!(":{server_nonce}:{nonce}").as_bytes());
-    let (session, request) = (hex(&session), hex(request.as_bytes()));
+    let session = hex(&session);
+    let request = hex(request.as_bytes());
     hex(format!("{session}:{server_nonce}:00000001:{nonce}:auth:{request}").as_bytes())
 }
 

@@ -207,12 +207,14 @@ impl ZooKeeper {
         // Reading only a part is quick. Between two calls, events for the open session would accumulate on the server.
         let mut can_watch = part.is_none();
         loop {
-            let (chroot, in_flight) = (self.options.chroot.clone(), self.options.in_flight.max(1));
+            let chroot = self.options.chroot.clone();
+            let in_flight = self.options.in_flight.max(1);
             let walk = Walk::new(chroot.is_empty(), part);
             let read = match self.session().await {
                 Ok(session) => read(session, &chroot, in_flight, walk, can_watch, &mut observe).await,
                 Err(error) => Err(error),
             };
+
             match read {
                 Ok(Some(reading)) => return Ok(reading),
                 // Servers before 3.6 close the connection when they receive a request for a recursive watch.
@@ -273,21 +275,24 @@ async fn read(
     observe: &mut impl FnMut(Progress),
 ) -> Result<Option<Reading>, ZooKeeperError> {
     let began = Instant::now();
-    let watches = match can_watch {
-        true => match session.ask(Request::Watch(&absolute(chroot, "/"))).await?.code {
+    let mut is_watching = false;
+    if can_watch {
+        match session.ask(Request::Watch(&absolute(chroot, "/"))).await?.code {
             packet::UNIMPLEMENTED => return Ok(None),
-            code => code == 0,
-        },
-        false => false,
-    };
+            code => is_watching = code == 0,
+        }
+    }
+
     let mut pending: VecDeque<(i32, Question)> = VecDeque::with_capacity(in_flight);
-    let (mut first_zxid, mut zxid) = (None, 0);
+    let mut first_zxid = None;
+    let mut zxid = 0;
     let mut answered = began;
     let failed = |address: &Address, source| ZooKeeperError::Walk {
         address: address.clone(),
         chroot: absolute(chroot, "/"),
         source,
     };
+
     loop {
         // Requests are sent in groups, so that one packet contains several.
         if pending.len() <= in_flight / 2 {
@@ -301,6 +306,7 @@ async fn read(
         if pending.is_empty() {
             continue;
         }
+
         let packet = session.receive().await?;
         if packet.xid == packet::EVENT {
             let path = packet.event().map_err(|source| session.malformed(source))?;
@@ -311,14 +317,17 @@ async fn read(
             session.expect_since(answered)?;
             continue;
         }
+
         let (xid, question) = pending.pop_front().expect("a request is pending");
         if packet.xid != xid {
             return Err(session.out_of_order(packet.xid));
         }
-        (zxid, answered) = (packet.zxid, Instant::now());
+        zxid = packet.zxid;
+        answered = Instant::now();
         first_zxid.get_or_insert(zxid);
         walk.take(question, &packet).map_err(|source| failed(session.address(), source))?;
     }
+
     let first_zxid = first_zxid.unwrap_or(zxid);
     let left_out = walk.left_out.iter().cloned().collect();
     let (tree, is_settled) = walk.finish();
@@ -327,7 +336,7 @@ async fn read(
         server: session.address().clone(),
         first_zxid,
         zxid,
-        is_consistent: is_settled && (watches || first_zxid == zxid),
+        is_consistent: is_settled && (is_watching || first_zxid == zxid),
         left_out,
         took: began.elapsed(),
     }))

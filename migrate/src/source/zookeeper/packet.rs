@@ -132,7 +132,9 @@ const HEAD_BYTES: usize = 16;
 impl Packet {
     pub(super) fn read(bytes: Vec<u8>) -> Result<Self, JuteError> {
         let mut reader = JuteReader::new(&bytes[..]);
-        let (xid, zxid, code) = (reader.i32()?, reader.i64()?, reader.i32()?);
+        let xid = reader.i32()?;
+        let zxid = reader.i64()?;
+        let code = reader.i32()?;
         Ok(Self { xid, zxid, code, bytes })
     }
 
@@ -175,17 +177,26 @@ impl Packet {
     /// Parses an event. Returns the path of the node concerned, or an empty path for an event about the session.
     pub(super) fn event(&self) -> Result<String, JuteError> {
         let mut reader = self.body();
-        let (_kind, _state) = (reader.i32()?, reader.i32()?);
+        let _kind = reader.i32()?;
+        let _state = reader.i32()?;
         Ok(String::from_utf8_lossy(&reader.buffer()?.unwrap_or_default()).into_owned())
     }
 }
 
 /// Parses a stat. Returns it with the number of children and the length of the data.
 fn stat(reader: &mut JuteReader<&[u8]>) -> Result<(Stat, i32, i32), JuteError> {
-    let (czxid, mzxid, ctime_ms, mtime_ms) = (reader.i64()?, reader.i64()?, reader.i64()?, reader.i64()?);
-    let (version, cversion, aversion) = (reader.i32()?, reader.i32()?, reader.i32()?);
+    let czxid = reader.i64()?;
+    let mzxid = reader.i64()?;
+    let ctime_ms = reader.i64()?;
+    let mtime_ms = reader.i64()?;
+    let version = reader.i32()?;
+    let cversion = reader.i32()?;
+    let aversion = reader.i32()?;
     let ephemeral_owner = reader.i64()?;
-    let (length, children, pzxid) = (reader.i32()?, reader.i32()?, reader.i64()?);
+    let length = reader.i32()?;
+    let children = reader.i32()?;
+    let pzxid = reader.i64()?;
+
     let stat = Stat { czxid, mzxid, pzxid, ctime_ms, mtime_ms, version, cversion, aversion, ephemeral_owner };
     Ok((stat, children, length))
 }

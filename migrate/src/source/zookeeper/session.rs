@@ -91,19 +91,23 @@ impl Session {
             how: "SASL DIGEST-MD5",
             why,
         };
+
         let nonce = format!("{:032x}", rand::random::<u128>());
-        let (mut token, mut expected) = (Vec::new(), None);
+        let mut token = Vec::new();
+        let mut expected = None;
         for _ in 0..MAX_SASL_STEPS {
             let answer = self.ask(Request::Sasl(&token)).await?;
             if answer.code != 0 {
                 return Err(denied(self, packet::explain(answer.code)));
             }
+
             let received = answer.sasl().map_err(|source| self.malformed(source))?;
             match &expected {
                 None => {
                     let response = digest_md5::respond(login, &received, &nonce);
                     let response = response.map_err(|why| denied(self, why.to_owned()))?;
-                    (token, expected) = (response.message, Some(response.expected));
+                    token = response.message;
+                    expected = Some(response.expected);
                 }
                 Some(expected) if received == expected.as_bytes() => return Ok(()),
                 Some(_) => return Err(denied(self, "the server does not know the password".to_owned())),

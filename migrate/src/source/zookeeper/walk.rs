@@ -165,6 +165,7 @@ impl Walk {
         let Question { path, ask } = question;
         let malformed =
             |path: &str, source: JuteError| WalkError(format!("the response for {path:?} {source}"));
+
         match (answer.code, ask) {
             (0, Ask::Data | Ask::OnlyChild) => {
                 let held = answer.data().map_err(|source| malformed(&path, source))?;
