@@ -68,7 +68,8 @@ pub async fn run(
     };
     let polling = poller::run(options, passed, outbox.cluster.clone());
     tokio::pin!(polling);
-    let mut acts = ChangeExecutor {
+
+    let mut executor = ChangeExecutor {
         runner,
         client,
         outbox,
@@ -77,9 +78,10 @@ pub async fn run(
         search: None,
         errands: JoinSet::new(),
     };
-    let mut look = interval(NODES_EVERY);
-    look.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut nodes_timer = interval(NODES_EVERY);
+    nodes_timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut sees_lab = false;
+
     loop {
         tokio::select! {
             () = &mut polling => return,
@@ -92,11 +94,11 @@ pub async fn run(
                 let _ = pass_on.send(command);
             }
             task = tasks.recv() => match task {
-                Some(task) => acts.execute(task),
+                Some(task) => executor.execute(task),
                 None => return,
             },
-            _ = look.tick(), if sees_lab => acts.request_nodes(),
-            Some(_) = acts.errands.join_next() => {}
+            _ = nodes_timer.tick(), if sees_lab => executor.request_nodes(),
+            Some(_) = executor.errands.join_next() => {}
         }
     }
 }
@@ -119,7 +121,8 @@ impl ChangeExecutor {
             TaskCommand::Act(command_run) => self.act(command_run),
             TaskCommand::Probe(is_wanted) => self.probe(is_wanted),
             TaskCommand::Search(serial, request) => {
-                let (client, registry) = (self.client.clone(), self.runner.registry());
+                let client = self.client.clone();
+                let registry = self.runner.registry();
                 self.search =
                     Some(record_search::start(client, registry, serial, *request, self.outbox.other.clone()));
             }
@@ -128,14 +131,17 @@ impl ChangeExecutor {
     }
 
     fn act(&mut self, command_run: RunningCommand) {
-        let (runner, outbox) = (self.runner.clone(), self.outbox.clone());
+        let runner = self.runner.clone();
+        let outbox = self.outbox.clone();
         self.errands.spawn(async move {
             let at = system_time();
             if let ChangeRequest::Lab(fault, node) = command_run.change {
                 // Measure the effects from here, not from the end of the command.
                 let _ = outbox.cluster.send(ClusterUpdate::FaultInjected(at, fault, node)).await;
             }
-            let (command, typed) = (command_run.command.clone(), command_run.typed.clone());
+
+            let command = command_run.command.clone();
+            let typed = command_run.typed.clone();
             let ran = spawn_blocking(move || runner.run(&command, &typed)).await;
             let ran = ran.unwrap_or_else(|error| CommandResult {
                 code: 1,
@@ -151,7 +157,9 @@ impl ChangeExecutor {
         if self.looks.as_ref().is_some_and(|look| !look.is_finished()) {
             return;
         }
-        let (runner, sender) = (self.runner.clone(), self.outbox.cluster.clone());
+
+        let runner = self.runner.clone();
+        let sender = self.outbox.cluster.clone();
         self.looks = Some(tokio::spawn(async move {
             let nodes = spawn_blocking(move || runner.nodes()).await;
             let nodes = nodes.unwrap_or_else(|error| Err(error.to_string())).map_err(Arc::from);
@@ -163,7 +171,8 @@ impl ChangeExecutor {
         self.probe = None;
         if is_wanted {
             let (end, ended) = oneshot::channel();
-            let (client, sender) = (self.client.clone(), self.outbox.cluster.clone());
+            let client = self.client.clone();
+            let sender = self.outbox.cluster.clone();
             self.probe = Some(end);
             // The probe has its own thread, so that work for the screen does not delay its records.
             std::thread::spawn(move || probe::run_until(ended, client, sender));

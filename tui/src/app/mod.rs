@@ -172,7 +172,9 @@ impl Core {
         let mut signals = Signals::listen().inspect_err(|_| self.renderer.leave())?;
         let mut second = tokio::time::interval(Duration::from_secs(1));
         second.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        let (mut drawn, mut wanted) = (None, Vec::new());
+
+        let mut drawn = None;
+        let mut wanted = Vec::new();
         loop {
             wanted.extend(update::update_lists(&mut self.model));
             for cmd in wanted {
@@ -182,10 +184,12 @@ impl Core {
                 }
                 self.carry_out(cmd);
             }
+
             if drawn != Some(self.model.revision) {
                 drawn = Some(self.model.revision);
                 self.renderer.order(RendererMessage::Draw(Arc::new(self.model.clone())));
             }
+
             wanted = tokio::select! {
                 Some(msg) = inputs.recv() => self.fold(msg, &mut inputs),
                 Some(msg) = self.session.inbox.recv() => self.fold(msg, &mut inputs),
@@ -301,7 +305,9 @@ impl Core {
         // The core only asks for formats that the page has.
         let Some((name, text)) = export::file(&self.model, format) else { return };
         let path = self.directory.join(&name);
-        let (results, written) = (self.results.clone(), export::written(&self.model, format));
+        let results = self.results.clone();
+        let written = export::written(&self.model, format);
+
         tokio::spawn(async move {
             let note = match write_new(&path, &text).await {
                 Ok(()) => format!("{written}: {}", path.display()),

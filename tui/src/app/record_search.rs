@@ -69,18 +69,22 @@ async fn run(
     options.request_timeout = options.request_timeout.min(REQUEST_WAIT);
     options.connect_timeout = options.connect_timeout.min(REQUEST_WAIT);
     let failed = |error: Error| SearchState::Failed(convert::chain(&error));
-    let mut search =
-        match async { Search::start(&Client::connect(options).await?, request, registry).await }.await {
-            Ok(search) => search,
-            Err(error) => return reporter.report(failed(error), None).await,
-        };
-    let (mut due, mut has_news) = (Instant::now(), true);
+
+    let start = async { Search::start(&Client::connect(options).await?, request, registry).await };
+    let mut search = match start.await {
+        Ok(search) => search,
+        Err(error) => return reporter.report(failed(error), None).await,
+    };
+
+    let mut due = Instant::now();
+    let mut has_news = true;
     let end = loop {
         tokio::select! {
             biased;
             () = sleep_until(due), if has_news => {
                 reporter.report(SearchState::Running, Some(&search)).await;
-                (due, has_news) = (Instant::now() + REPORT_GAP, false);
+                due = Instant::now() + REPORT_GAP;
+                has_news = false;
             }
             step = search.step() => match step {
                 Ok(true) => has_news = true,

@@ -89,14 +89,17 @@ impl Session {
             cluster.settle();
             io::Result::Ok(Arc::new(cluster))
         };
+
         model.live = cluster_at(end)?;
         model.frozen = Some(cluster_at(from)?);
         model.playback.moment = Some(PlaybackPosition::at(from));
         model.playback.replay = Some(speed);
         model.playback.is_playing = true;
+
         let (outbox, inbox) = inbox::queues();
         // A replay has no poller and runs no commands.
-        let (polls, tasks) = (mpsc::unbounded_channel().0, mpsc::unbounded_channel().0);
+        let (polls, _) = mpsc::unbounded_channel();
+        let (tasks, _) = mpsc::unbounded_channel();
         Ok(Self { inbox, polls, tasks, recorder: Recorder::play(buffer, from, speed, outbox.recorder)? })
     }
 }

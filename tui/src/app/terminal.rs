@@ -208,7 +208,11 @@ fn render(mut screen: Screen, inbox: &mpsc::Receiver<RendererMessage>, gap: Dura
                 other => screen.handle(other),
             }
         }
-        let Some(model) = newest.filter(|_| screen.is_ours) else { continue };
+        let Some(model) = newest else { continue };
+        if !screen.is_ours {
+            continue;
+        }
+
         let begun = Instant::now();
         if screen.draw(&model).is_err() {
             // The terminal is closed. The core notices this when reading input.
