@@ -30,8 +30,8 @@ fn command_of_page(model: &Model) -> String {
     match model.page() {
         Page::List { screen, scope } => list_command(model, *screen, scope.as_ref()),
         Page::Detail(Entity::Partition(topic_partition)) => {
-            let ill = model.cluster_state().health(topic_partition).is_some_and(Health::is_problem);
-            let (verb, more) = if ill { ("explain", "") } else { ("describe", " --epochs") };
+            let has_problem = model.cluster_state().health(topic_partition).is_some_and(Health::is_problem);
+            let (verb, more) = if has_problem { ("explain", "") } else { ("describe", " --epochs") };
             format!(
                 "partition {verb} {} -p {}{more}",
                 shell::option("-t", &topic_partition.topic),
@@ -133,9 +133,12 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
 
 /// Adds the options that match a filter. Terms without an option are listed in a comment.
 fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) -> String {
-    let (mut options, mut missing) = (String::new(), String::new());
+    let mut options = String::new();
+    let mut missing = String::new();
     // The command accepts only one name and one broker.
-    let (mut is_named, mut has_broker) = (matches!(scope, Some(Scope::Topic(_))), false);
+    let mut is_named = matches!(scope, Some(Scope::Topic(_)));
+    let mut has_broker = false;
+
     for word in filter.split_whitespace().filter(|word| *word != "and") {
         let option = match screen {
             Screen::Topics | Screen::Partitions => option(word),
@@ -146,12 +149,16 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
             Some(option) if option.starts_with("--broker") => std::mem::replace(&mut has_broker, true),
             _ => false,
         };
-        match option.filter(|_| !is_taken) {
-            Some(option) if options.contains(&option) => {}
-            Some(option) => options.extend([" ", &option]),
-            None => missing.extend([" ", word]),
+        match option {
+            Some(option) if !is_taken => {
+                if !options.contains(&option) {
+                    options.extend([" ", &option]);
+                }
+            }
+            _ => missing.extend([" ", word]),
         }
     }
+
     let list = match scope {
         Some(Scope::Topic(name)) if screen == Screen::Partitions => with_operand(command, name, &options),
         _ => format!("{command}{options}"),

@@ -137,6 +137,7 @@ impl Form {
             first => first.to_owned(),
         };
         let in_field = |field: usize| move |error: String| (field, error);
+
         Ok(match &self.kind {
             FormKind::Reset(group) => ChangeRequest::ResetOffsets(group.clone(), first),
             FormKind::Replicas(partition) => {

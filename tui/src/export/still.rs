@@ -75,10 +75,11 @@ fn replay_until(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Mo
 
 fn begin(recorded_state: RecordedState, still: &FrameOptions) -> Model {
     let cluster = ClusterState { zone: still.zone.clone(), ..recorded_state.cluster_state };
-    let (now, size) = (cluster.now, still.size.unwrap_or(recorded_state.size));
+    let now = cluster.now;
+    let (columns, rows) = still.size.unwrap_or(recorded_state.size);
     let mut model = Model::new(recorded_state.settings.into(), still.theme, cluster);
     // Lists are filtered and scrolled as after any other message.
-    update(&mut model, Msg::Resize { columns: size.0, rows: size.1 });
+    update(&mut model, Msg::Resize { columns, rows });
     model.clock = now;
     model
 }

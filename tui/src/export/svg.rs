@@ -45,16 +45,21 @@ pub fn picture(frame: &Buffer, is_light: bool) -> String {
 }
 
 fn write_background(svg: &mut String, run: &StyledRun, top: f64) {
-    let (x, width) = (MARGIN + run.column as f64 * CELL.0, run.width as f64 * CELL.0);
+    let x = MARGIN + run.column as f64 * CELL.0;
+    let width = run.width as f64 * CELL.0;
+
     if let Some(background) = run.background {
-        let (height, fill) = (CELL.1, hex(background));
+        let height = CELL.1;
+        let fill = hex(background);
         let _ = writeln!(
             svg,
             "<rect x=\"{x:.1}\" y=\"{top:.1}\" width=\"{width:.1}\" height=\"{height:.1}\" fill=\"{fill}\"/>"
         );
     }
+
     if run.is_underlined {
-        let (y, stroke) = (top + BASE_LINE + 2.5, hex(run.foreground));
+        let y = top + BASE_LINE + 2.5;
+        let stroke = hex(run.foreground);
         let _ = writeln!(svg, "<path d=\"M{x:.1} {y:.1}h{width:.1}\" stroke=\"{stroke}\"/>");
     }
 }
@@ -65,7 +70,9 @@ fn write_run(svg: &mut String, run: &StyledRun, top: f64, page_foreground: Strin
     let text = run.text.trim();
     let columns = run.width - (run.text.len() - text.len());
     let x = MARGIN + (run.column + blanks) as f64 * CELL.0;
-    let (y, length) = (top + BASE_LINE, columns as f64 * CELL.0);
+    let y = top + BASE_LINE;
+    let length = columns as f64 * CELL.0;
+
     let mut style = String::new();
     if hex(run.foreground) != page_foreground {
         let _ = write!(style, " fill=\"{}\"", hex(run.foreground));
@@ -73,6 +80,7 @@ fn write_run(svg: &mut String, run: &StyledRun, top: f64, page_foreground: Strin
     if run.is_bold {
         style.push_str(" font-weight=\"bold\"");
     }
+
     let _ = writeln!(
         svg,
         "<text x=\"{x:.1}\" y=\"{y:.1}\" textLength=\"{length:.1}\" xml:space=\"preserve\"{style}>{}</text>",

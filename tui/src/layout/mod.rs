@@ -226,29 +226,33 @@ pub fn pulse(model: &Model, body: Rect) -> Pulse {
         (rows, _) => table_rows(rows),
     };
     let worst_least = worst_wanted.min(table_rows(3));
-    let groups = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
+
     let top = match body.height {
         // Each further alarm gets a row, as long as brokers and partitions keep three.
         ..26 => 5 + (cluster.causes().len().saturating_sub(1) as u16).min(body.height.saturating_sub(17)),
         _ => 9,
     };
-    let rest = body.height.saturating_sub(top);
-    let share = if worst_wanted == 0 { rest / 2 } else { rest / 3 };
-    let middle = table_rows(cluster.brokers().len().max(groups).max(2))
-        .min(share.max(table_rows(6)))
-        .min(rest.saturating_sub(worst_least));
+    let below_top = body.height.saturating_sub(top);
+
+    let group_count = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
+    let middle_wanted = table_rows(cluster.brokers().len().max(group_count).max(2));
+    let middle_share = if worst_wanted == 0 { below_top / 2 } else { below_top / 3 };
+    let middle =
+        middle_wanted.min(middle_share.max(table_rows(6))).min(below_top.saturating_sub(worst_least));
     let middle = if middle > TABLE_FRAME_ROWS { middle } else { 0 };
-    let rest = rest - middle;
-    let history = match rest.saturating_sub(worst_least) {
+    let below_middle = below_top - middle;
+
+    let history = match below_middle.saturating_sub(worst_least) {
         spare if spare < table_rows(2) => 0,
-        spare => spare.min(TIMELINE_ROWS).max(rest.saturating_sub(worst_wanted)),
+        spare => spare.min(TIMELINE_ROWS).max(below_middle.saturating_sub(worst_wanted)),
     };
-    let (middle, worst) =
-        if worst_wanted == 0 { (middle + rest - history, 0) } else { (middle, rest - history) };
+    let remaining = below_middle - history;
+    let (middle, worst) = if worst_wanted == 0 { (middle + remaining, 0) } else { (middle, remaining) };
     let [top, middle, worst, history] = rows(body, [top, middle, worst, history].map(Length));
-    let [health, quorum] =
-        columns(top, if body.width < TWO_PANES { [Fill(1); 2] } else { [Fill(2), Fill(3)] });
-    let brokers = if body.width < TWO_PANES { Length(BROKERS_WIDTH.min(body.width / 2)) } else { Fill(2) };
+
+    let is_narrow = body.width < TWO_PANES;
+    let [health, quorum] = columns(top, if is_narrow { [Fill(1); 2] } else { [Fill(2), Fill(3)] });
+    let brokers = if is_narrow { Length(BROKERS_WIDTH.min(body.width / 2)) } else { Fill(2) };
     let [brokers, groups] = columns(middle, [brokers, Fill(3)]);
     let (events, timeline) = history_panes(model, history);
     Pulse { health, quorum, brokers, groups, worst, events, timeline }
@@ -321,6 +325,7 @@ pub fn tabs(model: &Model) -> Vec<Tab> {
         }
         tabs
     };
+
     let short: fn(Screen) -> &'static str = |screen| match screen {
         Screen::Partitions => "Parts",
         Screen::Transactions => "Txn",
@@ -329,6 +334,7 @@ pub fn tabs(model: &Model) -> Vec<Tab> {
     };
     let full: fn(Screen) -> &'static str = |screen| screen.name();
     let none: fn(Screen) -> &'static str = |_| "";
+
     // The last tab does not need the blank after it.
     let fits = |tabs: &Vec<Tab>| {
         let blank = tabs.last().is_some_and(|tab| tab.name.ends_with(' '));
@@ -340,10 +346,14 @@ pub fn tabs(model: &Model) -> Vec<Tab> {
 
 /// Returns the screen whose tab is at a column.
 pub fn tab_at(model: &Model, column: u16) -> Option<Screen> {
+    if model.path.len() != 1 {
+        return None;
+    }
+
     let mut end = 0;
     let found = tabs(model).into_iter().find(|tab| {
         end += tab.width();
         usize::from(column) < end
     });
-    found.filter(|_| model.path.len() == 1).map(|tab| tab.screen)
+    found.map(|tab| tab.screen)
 }

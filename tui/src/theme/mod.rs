@@ -163,7 +163,8 @@ impl Theme {
 
     /// Returns the style of an element.
     pub fn part(&self, part: Part) -> Style {
-        let (plain, bold) = (Style::new(), Style::new().bold());
+        let plain = Style::new();
+        let bold = Style::new().bold();
         let Some(colours) = self.colours() else {
             return match part {
                 Part::Cursor => plain.reversed().not_dim(),
@@ -173,12 +174,17 @@ impl Theme {
                 Part::Rule => plain,
             };
         };
+
         // The first 16 colours differ between terminals. Reversing one keeps the contrast that it has as text.
-        let filled = |(back, text): (u8, u8), otherwise: Color| match self.has_256 {
-            true => plain.bg(Color::Indexed(back)).fg(Color::Indexed(text)),
-            false => plain.fg(otherwise).reversed(),
+        let filled = |(back, text): (u8, u8), otherwise: Color| {
+            if self.has_256 {
+                plain.bg(Color::Indexed(back)).fg(Color::Indexed(text))
+            } else {
+                plain.fg(otherwise).reversed()
+            }
         };
         let is_light = self.palette == Palette::Light;
+
         match part {
             Part::Tab => filled(colours.cursor, colours.title).bold(),
             Part::Cursor => filled(colours.cursor, colours.title),
