@@ -52,7 +52,8 @@ pub struct ContextPicker {
 impl ContextPicker {
     /// Returns the contexts whose name contains the typed text. One with exactly this name comes first.
     pub fn matching(&self) -> Vec<&ContextSummary> {
-        let (input, wanted) = (self.input.trim(), self.input.trim().to_lowercase());
+        let input = self.input.trim();
+        let wanted = input.to_lowercase();
         let all = self.contexts.iter().flatten();
         let mut found: Vec<_> = all.filter(|context| context.name.to_lowercase().contains(&wanted)).collect();
         found.sort_by_key(|context| context.name != input);

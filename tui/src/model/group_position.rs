@@ -35,7 +35,8 @@ impl Model {
     /// Returns the group of the records page, with its committed offset in the listed partition.
     pub fn group_position(&self) -> Option<(&Arc<str>, Offset)> {
         let source = self.record_source()?;
-        let (group, partition) = (source.group.as_ref()?, source.topic_partition()?);
+        let group = source.group.as_ref()?;
+        let partition = source.topic_partition()?;
         let offsets = self.cluster_state().group_details.get(&**group)?.latest.value.offsets.as_ref().ok()?;
         Some((group, offsets.iter().find(|offset| offset.topic_partition == partition)?.committed?))
     }

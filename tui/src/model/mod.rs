@@ -467,7 +467,7 @@ impl Model {
 
     /// Returns the search if the page is its list of records.
     pub fn listed_records(&self) -> Option<&RecordBrowser> {
-        self.records.as_ref().filter(|_| self.lists_records())
+        if self.lists_records() { self.records.as_ref() } else { None }
     }
 
     /// Returns the source of the records page, if that is in the path.
@@ -495,28 +495,31 @@ impl Model {
     /// Partitions hidden by the filter are not affected.
     pub fn electable(&self) -> Vec<TopicPartition> {
         let cluster = self.cluster_state();
-        let (list, table) = (self.list(), self.screen().table());
-        let is_marked = |entity: &Entity| list.marks.contains(entity);
-        let shown = list.rows.iter().filter(|_| !list.marks.is_empty());
-        let mut wanted: Vec<_> = shown
-            .filter_map(|row| match (table.entity)(cluster, *row).filter(is_marked) {
-                Some(Entity::Partition(topic_partition)) => Some(topic_partition),
-                _ => None,
-            })
-            .collect();
+        let list = self.list();
+        let table = self.screen().table();
+
+        let mut wanted = Vec::new();
+        if !list.marks.is_empty() {
+            let is_marked = |entity: &Entity| list.marks.contains(entity);
+            wanted.extend(list.rows.iter().filter_map(|row| {
+                match (table.entity)(cluster, *row).filter(is_marked) {
+                    Some(Entity::Partition(topic_partition)) => Some(topic_partition),
+                    _ => None,
+                }
+            }));
+        }
         if wanted.is_empty() {
             wanted.extend(self.subject_partition().cloned());
         }
-        wanted
-            .into_iter()
-            .filter(|topic_partition| {
-                cluster.partition(topic_partition).is_some_and(|partition| {
-                    let first = partition.replicas.first();
-                    first.copied() != partition.leader
-                        && first.is_some_and(|first| partition.isr.contains(first))
-                })
+
+        wanted.retain(|topic_partition| {
+            cluster.partition(topic_partition).is_some_and(|partition| {
+                let preferred = partition.replicas.first();
+                let is_in_sync = preferred.is_some_and(|preferred| partition.isr.contains(preferred));
+                is_in_sync && preferred.copied() != partition.leader
             })
-            .collect()
+        });
+        wanted
     }
 
     /// Updates the rows of the current list.

@@ -92,7 +92,8 @@ impl RecordDetail {
 
     /// Adds a line. It is broken at any character, because blanks in a value are data.
     fn push(&mut self, tokens: TokenLine) {
-        let (mut line, mut used) = (TokenLine::new(), 0);
+        let mut line = TokenLine::new();
+        let mut used = 0;
         for (kind, text) in tokens {
             let mut piece = String::new();
             for character in escape(&text).chars() {

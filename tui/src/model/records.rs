@@ -116,8 +116,11 @@ impl RecordBrowser {
 
     /// Replaces the result, and keeps the selected record in its place on the screen.
     pub fn apply(&mut self, update: SearchUpdate, now: Time, is_opened: bool) {
-        let selected = self.row(self.position).filter(|_| self.position > 0 || is_opened).cloned();
-        (self.latest, self.as_of) = (update, now);
+        let keeps_selection = self.position > 0 || is_opened;
+        let selected = if keeps_selection { self.row(self.position).cloned() } else { None };
+        self.latest = update;
+        self.as_of = now;
+
         let Some(selected) = selected else { return };
         let is_selected = |index: &usize| self.row(*index).is_some_and(|row| Arc::ptr_eq(row, &selected));
         let position = (0..self.count()).find(is_selected).unwrap_or(self.count().saturating_sub(1));
