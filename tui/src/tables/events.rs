@@ -110,14 +110,14 @@ pub fn fold(cluster_state: &ClusterState, rows: &mut Vec<RowId>, unfolded: &BTre
             batch = Some((event.batch, event.source));
             heads.clear();
         }
+
         let kind = event.change.kind();
         let is_folding = !unfolded.contains(&event.batch) && event_groups::is_folded(kind);
-        match heads.get(&kind).filter(|_| is_folding) {
-            Some(head) => folded[*head].0 += 1 << NUMBER_BITS,
-            None => {
-                heads.insert(kind, folded.len());
-                folded.push(row);
-            }
+        if is_folding && let Some(head) = heads.get(&kind) {
+            folded[*head].0 += 1 << NUMBER_BITS;
+        } else {
+            heads.insert(kind, folded.len());
+            folded.push(row);
         }
     }
     *rows = folded;
@@ -206,7 +206,8 @@ pub fn describe_event(change: &Change) -> String {
         Change::Unregistered(_) => "unregistered".to_owned(),
         Change::Controller { from, to, from_epoch, to_epoch, without, .. } => {
             // Elections without a winner also increase the epoch, so a gap does not mean missed changes.
-            let (from, to) = (text_or(*from, "none"), text_or(*to, "none"));
+            let from = text_or(*from, "none");
+            let to = text_or(*to, "none");
             let text = format!(
                 "controller {from} -> {to}, epoch {} -> {}",
                 text_or(*from_epoch, "?"),

@@ -234,6 +234,7 @@ impl<'a> PreparedTerm<'a> {
         let column = |id: &str| {
             columns.iter().find(|column| column.id == id).expect("the parser has checked the column")
         };
+
         let what = match &term.what {
             Condition::Word(word) => {
                 // Skip columns of numbers, and columns with a fixed set of words that do not contain this one.
@@ -243,7 +244,7 @@ impl<'a> PreparedTerm<'a> {
                     !column.is_right && column.words.is_none_or(can_say)
                 };
                 let texts = |column: &'static Column| {
-                    let search = column.search.filter(|_| cluster.is_counted);
+                    let search = if cluster.is_counted { column.search } else { None };
                     TextMatcher { column, last: None, found: search.map(|search| search(cluster, word)) }
                 };
                 SearchedText::Word(word, columns.iter().filter(may_hold).map(texts).collect())
@@ -271,7 +272,8 @@ impl<'a> PreparedTerm<'a> {
 
     fn select(&mut self, cluster: &ClusterState, rows: &[RowId]) -> Vec<RowId> {
         if let SearchedText::Compare { column, op, value, .. } = &self.what
-            && let Some(numbers) = column.numbers.filter(|_| cluster.is_counted)
+            && cluster.is_counted
+            && let Some(numbers) = column.numbers
         {
             let right = match value {
                 OperandPair::Number(number) => Some(NumericOperand::Same(*number)),
@@ -282,6 +284,7 @@ impl<'a> PreparedTerm<'a> {
                 return select_by_numbers(cluster, rows, numbers, *op, right, self.is_negated);
             }
         }
+
         if let SearchedText::Word(_, texts) = &self.what
             && let [TextMatcher { column: Column { order: Some(order), .. }, found: Some(found), .. }] =
                 &texts[..]
@@ -289,6 +292,7 @@ impl<'a> PreparedTerm<'a> {
             let is_found = |row: &RowId| found.get(order(*row) as usize) == Some(&true);
             return rows.iter().copied().filter(|row| is_found(row) != self.is_negated).collect();
         }
+
         rows.iter().copied().filter(|row| self.matches(cluster, *row)).collect()
     }
 
@@ -328,8 +332,10 @@ fn select_by_numbers(
 ) -> Vec<RowId> {
     /// Number of rows whose values fit into the L1 cache.
     const CHUNK_ROWS: usize = 1024;
-    let (mut lefts, mut rights) = (Vec::with_capacity(CHUNK_ROWS), Vec::with_capacity(CHUNK_ROWS));
+    let mut lefts = Vec::with_capacity(CHUNK_ROWS);
+    let mut rights = Vec::with_capacity(CHUNK_ROWS);
     let mut found = Vec::new();
+
     for some in rows.chunks(CHUNK_ROWS) {
         lefts.clear();
         numbers(cluster, some, &mut lefts);
@@ -340,6 +346,7 @@ fn select_by_numbers(
                 numbers(cluster, some, &mut rights);
             }
         }
+
         let are_wanted = lefts.iter().zip(&rights).map(|(left, right)| op.holds(*left, *right) != is_negated);
         found.extend(some.iter().zip(are_wanted).filter(|(_, is_wanted)| *is_wanted).map(|(row, _)| *row));
     }
@@ -372,6 +379,7 @@ impl TextMatcher {
         {
             return found;
         }
+
         let found = (self.column.value)(cluster, row)
             .text()
             .is_some_and(|text| contains_word(self.column, text, word));
@@ -441,7 +449,9 @@ fn contains(text: &str, part: &str) -> bool {
     if !text.is_ascii() || !part.is_ascii() {
         return text.to_lowercase().contains(part);
     }
-    let (text, part) = (text.as_bytes(), part.as_bytes());
+
+    let text = text.as_bytes();
+    let part = part.as_bytes();
     let Some((first, rest)) = part.split_first() else { return true };
     let Some(last) = text.len().checked_sub(part.len()) else { return false };
     // Compare the first letter separately, because it rarely matches.

@@ -124,12 +124,14 @@ pub fn consequences(cluster_state: &ClusterState) -> Vec<FaultEffect> {
     let mut add = |at: Time, kind, text, tone| {
         found.push((at, FaultEffect { after: at.since(began), kind, text, tone }));
     };
+
     for inject_fault in
         cluster_state.lab.injected_faults.iter().filter(|inject_fault| inject_fault.at >= began)
     {
         let tone = if inject_fault.fault.is_heal() { Tone::Good } else { Tone::Bad };
         add(inject_fault.at, "LAB", inject_fault.words(), tone);
     }
+
     for row in rows_since(cluster_state, began) {
         let Some(event) = cluster_state.event(events::number(row)) else { continue };
         // The list already contains the faults with their own texts.
@@ -144,15 +146,18 @@ pub fn consequences(cluster_state: &ClusterState) -> Vec<FaultEffect> {
         let text = format!("{}: {}", field("subject"), field("what"));
         add(event.when.latest(), kind.word(), text, events::tone(kind));
     }
+
     let pauses = cluster_state.lab.probe.iter().flat_map(|probe| &probe.write_pauses);
     for pause in pauses.filter(|pause| pause.since.0 + pause.span.as_millis() as i64 > began.0) {
         let span = kr_monitor::format::span(pause.span);
-        let text = match pause.is_open {
-            true => format!("no write has been acknowledged for {span}"),
-            false => format!("no write was acknowledged for {span}"),
+        let text = if pause.is_open {
+            format!("no write has been acknowledged for {span}")
+        } else {
+            format!("no write was acknowledged for {span}")
         };
         add(pause.since.max(began), "PROBE", text, Tone::Warn);
     }
+
     found.sort_by_key(|(at, _)| *at);
     found.into_iter().map(|(_, consequence)| consequence).collect()
 }

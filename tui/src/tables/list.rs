@@ -79,7 +79,9 @@ impl List {
     }
 
     fn show(&mut self, mut rows: Arc<Vec<RowId>>, cluster: &ClusterState, table: &Table) {
-        if let Some(fold) = table.fold.filter(|_| self.sort.is_none()) {
+        if self.sort.is_none()
+            && let Some(fold) = table.fold
+        {
             fold(cluster, Arc::make_mut(&mut rows), &self.unfolded);
         }
         self.all_rows = Arc::clone(&rows);
@@ -130,7 +132,8 @@ impl List {
 
     /// Describes the rows outside a screen of this height, as in `12 above, 340 below`. Empty if all are visible.
     pub fn out_of_sight(&self, height: usize) -> String {
-        let (above, below) = (self.top, self.rows.len().saturating_sub(self.top + height));
+        let above = self.top;
+        let below = self.rows.len().saturating_sub(self.top + height);
         let count = |count: usize| format::count(count as i64);
         match (above, below) {
             (0, 0) => String::new(),
@@ -162,6 +165,7 @@ fn sort(rows: &mut Vec<RowId>, cluster: &ClusterState, column: &Column, largest_
     const MISSING: u64 = u64::MAX;
     let known =
         |key: u64| if largest_first { (MISSING - 1).saturating_sub(key) } else { key.min(MISSING - 1) };
+
     let filled = column.filled.map(|filled| filled(cluster));
     let number = |row: RowId| {
         if let Some(order) = column.order {
@@ -175,16 +179,19 @@ fn sort(rows: &mut Vec<RowId>, cluster: &ClusterState, column: &Column, largest_
             value => value.number().map(|number| known(in_order(number))),
         }
     };
-    let runs = match column.numbers.filter(|_| cluster.is_counted) {
-        Some(all) => {
-            let mut numbers = Vec::with_capacity(rows.len());
-            all(cluster, rows, &mut numbers);
-            let key = |number: f64| Some(if number.is_nan() { MISSING } else { known(in_order(number)) });
-            equal_runs(numbers.into_iter().map(key))
-        }
-        None => equal_runs(rows.iter().copied().map(number)),
+
+    let runs = if cluster.is_counted
+        && let Some(read_numbers) = column.numbers
+    {
+        let mut numbers = Vec::with_capacity(rows.len());
+        read_numbers(cluster, rows, &mut numbers);
+        let key = |number: f64| Some(if number.is_nan() { MISSING } else { known(in_order(number)) });
+        equal_runs(numbers.into_iter().map(key))
+    } else {
+        equal_runs(rows.iter().copied().map(number))
     };
     let Some(mut runs) = runs else { return sort_texts(rows, cluster, column, largest_first) };
+
     runs.sort_by_key(|(key, _)| *key);
     let mut sorted = Vec::with_capacity(rows.len());
     for (_, run) in runs {

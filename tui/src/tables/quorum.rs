@@ -148,6 +148,7 @@ fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
     else {
         return ("?", Tone::Dim);
     };
+
     let bad = if part == QuorumRole::Observer { Tone::Warn } else { Tone::Bad };
     // The last response does not describe the current state.
     if cluster_state.is_quorum_lost() {
@@ -156,6 +157,7 @@ fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
     if part == QuorumRole::Leader {
         return ("leads", Tone::Leader);
     }
+
     match progress(cluster_state, quorum, replica).state() {
         ReplicaState::Current => ("caught up", Tone::Good),
         ReplicaState::Behind => ("BEHIND !", Tone::Warn),

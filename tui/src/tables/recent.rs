@@ -45,8 +45,10 @@ pub fn isr(cluster: &ClusterState, partition: &TopicPartition) -> Option<String>
 /// Returns the term of the last controller before a recent election.
 pub fn term(cluster: &ClusterState) -> Option<&LeaderTerm> {
     let current = cluster.terms.front()?;
-    let before = cluster.terms.iter().skip(1).find(|term| term.leader.is_some());
-    before.filter(|_| is_recent(cluster, current.since))
+    if !is_recent(cluster, current.since) {
+        return None;
+    }
+    cluster.terms.iter().skip(1).find(|term| term.leader.is_some())
 }
 
 /// Returns the first result for the recent changes of a partition, newest first.
