@@ -78,7 +78,9 @@ pub fn open_topic_form(model: &mut Model, kind: fn(Arc<str>) -> FormKind) -> Vec
 /// Handles a key while a form is open.
 pub fn form_key(model: &mut Model, key: Key, mut form: Form) -> Vec<Cmd> {
     let cluster = model.shared_cluster_state();
-    let (fields, is_choosing) = (form.values.len(), form.is_choosing());
+    let fields = form.values.len();
+    let is_choosing = form.is_choosing();
+
     match key.code {
         KeyCode::Esc => return model.notify("nothing was changed"),
         KeyCode::Up if is_choosing => form.choice = form.choice.saturating_sub(1),
@@ -141,6 +143,7 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
         dialog.top = top;
         return model.open(Overlay::Change(dialog));
     }
+
     match (&dialog.progress, key.code) {
         (ChangeProgress::Done(_), KeyCode::Esc) => return Vec::new(),
         (ChangeProgress::Doing, KeyCode::Esc) => {
@@ -167,6 +170,7 @@ fn agree(model: &mut Model, key: Key, code: KeyCode, mut dialog: Box<Dialog>) ->
         edit(&mut dialog.typed, key);
         return model.open(Overlay::Change(dialog));
     }
+
     let is_agreed = match (&dialog.word, code) {
         (None, KeyCode::Char('y' | 'Y')) if dialog.typed.is_empty() => true,
         (None, KeyCode::Char('n' | 'N')) if dialog.typed.is_empty() => {
@@ -186,6 +190,7 @@ fn agree(model: &mut Model, key: Key, code: KeyCode, mut dialog: Box<Dialog>) ->
             false
         }
     };
+
     let mut wanted = Vec::new();
     if is_agreed {
         wanted = send(model, &dialog.change, dialog.typed.trim().to_owned(), false);
@@ -220,7 +225,9 @@ pub fn ended(model: &mut Model, command_run: &RunningCommand, ran: CommandResult
 }
 
 fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandResult, is_trial: bool) {
-    if let Some(word) = ran.wanted.take().filter(|_| !is_trial) {
+    if let Some(word) = ran.wanted.take()
+        && !is_trial
+    {
         // The context protects this resource and requires a different text.
         dialog.word = Some(word);
         dialog.typed.clear();
@@ -230,7 +237,9 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandR
         if dialog.typed.eq_ignore_ascii_case("y") {
             dialog.typed.clear();
         }
-        dialog.word.take_if(|_| ran.is_harmless);
+        if ran.is_harmless {
+            dialog.word = None;
+        }
         if dialog.word.is_some() {
             dialog.typed.clear();
         }
@@ -239,7 +248,9 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandR
     } else if !is_trial && ran.code == 0 && !dialog.change.has_dry_run() {
         model.show_notice(format!("done: {}", dialog.change.request()));
         return;
-    } else if let Some(form) = dialog.form.take_if(|_| ran.code != 0) {
+    } else if ran.code != 0
+        && let Some(form) = dialog.form.take()
+    {
         let error = Some(format!("{}{}", ran.said, ran.output).trim().to_owned());
         model.overlay = Some(Overlay::Form(Form { error, ..form }));
         return;

@@ -409,7 +409,9 @@ fn move_cursor(model: &mut Model, by: isize) {
     if model.shows_overview() && overview_keys::step(model, by) {
         return;
     }
-    let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+
+    let cluster = model.shared_cluster_state();
+    let table = model.screen().table();
     model.list_mut().step(by, &cluster, table);
     model.detail_top = 0;
 }
@@ -604,7 +606,8 @@ fn mark_selected(model: &mut Model) {
 }
 
 fn mark_all(model: &mut Model) {
-    let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+    let cluster = model.shared_cluster_state();
+    let table = model.screen().table();
     let list = model.list_mut();
     let shown: BTreeSet<Entity> = list.rows.iter().filter_map(|row| (table.entity)(&cluster, *row)).collect();
     list.marks = if shown.is_subset(&list.marks) { BTreeSet::new() } else { shown };
@@ -624,7 +627,8 @@ pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
         model.list_mut().filter = filter;
         model.rebuild();
     } else {
-        let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+        let cluster = model.shared_cluster_state();
+        let table = model.screen().table();
         model.list_mut().filter_by(filter, &cluster, table);
     }
     Ok(())
@@ -652,6 +656,7 @@ fn mouse_pressed(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
 fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
     let Some(layout) = Areas::of(model) else { return Vec::new() };
     let is_in = |area: ratatui::layout::Rect| area.contains((mouse.column, mouse.row).into());
+
     if is_in(layout.tabs) {
         let tab = layout::tab_at(model, mouse.column);
         return tab.map(|screen| run(model, CommandAction::Go(screen))).unwrap_or_default();
@@ -663,6 +668,7 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
         model.in_detail = true;
         return Vec::new();
     }
+
     if model.shows_overview() {
         let clicked = overview_keys::entity_at(model, (mouse.column, mouse.row).into());
         let was_picked = std::mem::replace(&mut model.picked, clicked.clone());
@@ -670,11 +676,13 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
             return if clicked == was_picked { open_selected(model) } else { Vec::new() };
         }
     }
+
     let rows = layout.list(model);
     if !is_in(rows) || !matches!(model.page(), Page::List { .. }) {
         return Vec::new();
     }
     model.in_detail = false;
+
     let position = model.list().top + usize::from(mouse.row - rows.y);
     if position >= model.list().rows.len() {
         return Vec::new();
@@ -694,6 +702,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     let cluster = model.cluster_state();
     let screen = model.screen();
     let list = model.list();
+
     let height = usize::from(layout.list(model).height).min(FOCUS_MAX);
     let shown = list.rows.iter().skip(list.top).take(height);
     let mut entities: Vec<Entity> = match model.page() {
@@ -702,6 +711,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     };
     entities.extend(model.subject_partition().cloned().map(Entity::Partition));
     entities.extend(model.record_source().and_then(|source| source.group.clone()).map(Entity::Group));
+
     for entity in entities {
         match entity {
             Entity::Partition(partition) => {
@@ -722,6 +732,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     focus.topics.dedup();
     focus.partitions.sort();
     focus.partitions.dedup();
+
     let has_groups = model.shows_overview();
     focus.group_list = screen == Screen::Groups || has_groups;
     if has_groups {
@@ -731,6 +742,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
         let shown: BTreeSet<Arc<str>> = known.take(20).map(|group| group.id.clone()).chain(stuck).collect();
         focus.groups = shown.into_iter().collect();
     }
+
     let shows = |id: &str| {
         let column = screen.table().column(id);
         matches!(model.page(), Page::List { .. })
@@ -741,6 +753,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     let is_without_table = screen == Screen::Pulse && list.rows.is_empty();
     focus.sizes = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Broker(_)))
         || (is_wide && !is_without_table && (shows("size") || shows("disk")));
+
     // Reassignments are needed on every page, because the header counts alarms, and replicas being added are no
     // problem.
     focus.moves = true;

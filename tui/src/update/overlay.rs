@@ -29,6 +29,7 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
     if key.ctrl && key.code == KeyCode::Char('c') {
         return Vec::new();
     }
+
     let is_letter = |letter| key.code == KeyCode::Char(letter) && !key.ctrl && !key.alt;
     let closes = |letter| key.code == KeyCode::Esc || is_letter(letter);
     match overlay {
@@ -278,10 +279,12 @@ fn not_found(model: &mut Model, input: &str, why: String) -> Vec<Cmd> {
 pub fn matching_commands(model: &Model, input: &str) -> Vec<&'static Command> {
     let wanted = input.trim().to_lowercase();
     let ranked = |command: &'static Command| {
-        let (distance, is_possible) = (distance(command, &wanted)?, (command.is_possible)(model));
+        let distance = distance(command, &wanted)?;
+        let is_possible = (command.is_possible)(model);
         let is_listed = is_possible || (!wanted.is_empty() && distance < SCATTERED);
         is_listed.then_some(((command.name != wanted, distance, !is_possible), command))
     };
+
     let mut found: Vec<_> = COMMANDS.iter().filter_map(ranked).collect();
     found.sort_by_key(|(rank, _)| *rank);
     found.into_iter().map(|(_, command)| command).collect()
@@ -313,6 +316,7 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
     let noun = |noun: &str, is_partial| {
         if is_partial { format!("permission to see it, or no {noun}") } else { noun.to_owned() }
     };
+
     match page {
         Page::List { scope: Some(Scope::Topic(name)), .. }
         | Page::Detail(Entity::Records(RecordSource { topic: name, .. })) => {

@@ -53,7 +53,8 @@ pub fn forget_hidden(model: &mut Model) {
 /// Returns the rows of the brokers and of the groups, each with their objects.
 fn panes(model: &Model) -> [(Rect, Vec<Entity>); 2] {
     let Some(areas) = Areas::of(model) else { return Default::default() };
-    let (cluster, pulse) = (model.cluster_state(), layout::pulse(model, areas.main));
+    let cluster = model.cluster_state();
+    let pulse = layout::pulse(model, areas.main);
     [(Screen::Brokers, pulse.brokers), (Screen::Groups, pulse.groups)].map(|(screen, pane)| {
         let area = below(pane.inner(PANE_MARGIN), 1);
         let rows = overview::excerpt(cluster, screen, usize::from(area.height));

@@ -23,6 +23,7 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
         shown.measured = overview::measured_topics(&model.live);
         shown.measures_sum = true;
     }
+
     let has_detail = matches!(model.page(), Page::Detail(_)) || layout.detail.is_some();
     match model.subject() {
         Some(Entity::Topic(topic)) if has_detail => {
@@ -36,6 +37,7 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
         Some(Entity::Transaction(TransactionKey::Id(id))) => shown.transaction = Some(id.clone()),
         _ => {}
     }
+
     if let Some(Overlay::Form(form)) = &model.overlay
         && let FormKind::EditConfig(topic) = &form.kind
     {

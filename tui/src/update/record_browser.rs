@@ -95,9 +95,12 @@ fn prepare(model: &mut Model) {
     {
         updated(model, held);
     }
-    let (panes, opened) = (RecordPanes::of(model), opened(model));
+
+    let panes = RecordPanes::of(model);
+    let opened = opened(model);
     let Some(browser) = &mut model.records else { return };
     browser.scroll(panes.rows());
+
     let known = browser.detail.as_ref().map(|detail| &detail.record);
     let is_opened = |record: &&Arc<FoundRecord>| Some(identity(record)) == opened;
     let record = known.filter(is_opened).or(browser.row(browser.position)).cloned();
@@ -107,12 +110,14 @@ fn prepare(model: &mut Model) {
     if !is_same || browser.detail.as_ref().is_some_and(|detail| detail.width != width) {
         browser.detail = record.map(|record| Arc::new(RecordDetail::of(record, &model.live.zone, width)));
     }
+
     if let Some(area) = area {
         let lines = browser.detail.as_ref().map_or(0, |detail| detail.lines.len());
         model.detail_top = model.detail_top.min(lines.saturating_sub(usize::from(area.height)));
     } else if panes.list.is_some() {
         model.in_detail = false;
     }
+
     // The key for the previous page can lead to a record that is no longer selected.
     if opened.is_some() && opened != selected(model) {
         model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
@@ -195,8 +200,8 @@ pub fn run(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
         RecordAction::Older => turn_page(model, true),
         RecordAction::Newer => turn_page(model, false),
         RecordAction::AllPartitions => {
-            let (all, is_of_group) =
-                (RecordSource::new(browser.request.topic.clone(), None), model.group_position().is_some());
+            let all = RecordSource::new(browser.request.topic.clone(), None);
+            let is_of_group = model.group_position().is_some();
             model.path.pop();
             model.path.push(Page::Detail(Entity::Records(all)));
             search_again(model, |browser| {
@@ -224,7 +229,11 @@ pub fn reload(model: &mut Model) -> Vec<Cmd> {
 
 /// Handles esc: stops the search, or clears it. Returns `None` if there is nothing to undo on this page.
 pub fn back(model: &mut Model) -> Option<Vec<Cmd>> {
-    let browser = model.records.as_ref().filter(|_| model.lists_records() && !model.in_detail)?;
+    if !model.lists_records() || model.in_detail {
+        return None;
+    }
+
+    let browser = model.records.as_ref()?;
     let has_query = browser.request.query.is_some();
     if browser.is_following() || (browser.is_running() && has_query) {
         return Some(stop(model));
@@ -244,16 +253,22 @@ fn turn_page(model: &mut Model, is_older: bool) -> Vec<Cmd> {
     else {
         return model.notify("no records have been read yet");
     };
+
+    if is_older && !found.has_older {
+        return model.notify("there are no older records");
+    }
+    if !is_older && !found.has_newer {
+        return model.notify("these were the newest records: r reloads, f follows");
+    }
+
     let covered = found.covered.iter();
-    let start = match is_older {
-        true if !found.has_older => return model.notify("there are no older records"),
-        false if !found.has_newer => {
-            return model.notify("these were the newest records: r reloads, f follows");
-        }
-        true => SearchStart::Before(covered.map(|(id, offsets)| (*id, offsets.start)).collect()),
-        false => SearchStart::After(covered.map(|(id, offsets)| (*id, offsets.end)).collect()),
+    let start = if is_older {
+        SearchStart::Before(covered.map(|(id, offsets)| (*id, offsets.start)).collect())
+    } else {
+        SearchStart::After(covered.map(|(id, offsets)| (*id, offsets.end)).collect())
     };
-    let (request, from) = (SearchRequest { start, ..browser.request.clone() }, browser.from.clone());
+    let request = SearchRequest { start, ..browser.request.clone() };
+    let from = browser.from.clone();
     search(model, request, from)
 }
 
@@ -314,9 +329,14 @@ fn submit(model: &mut Model, field: RecordField, input: &str) -> Result<Vec<Cmd>
 
 /// Selects the row under the mouse. Returns true if it was selected already, and should be opened.
 pub fn click(model: &mut Model, mouse: Mouse) -> bool {
-    let (panes, at) = (RecordPanes::of(model), (mouse.column, mouse.row).into());
+    let panes = RecordPanes::of(model);
+    let at = (mouse.column, mouse.row).into();
     model.in_detail = panes.record.is_some_and(|pane| pane.contains(at));
-    let Some(browser) = model.records.as_mut().filter(|_| panes.table.contains(at)) else { return false };
+    if !panes.table.contains(at) {
+        return false;
+    }
+
+    let Some(browser) = &mut model.records else { return false };
     let Some(row) = usize::from(mouse.row - panes.table.y).checked_sub(1) else { return false };
     let position = browser.top + row;
     position < browser.count() && std::mem::replace(&mut browser.position, position) == position

@@ -187,7 +187,9 @@ fn notify_of_missing_data(model: &mut Model, cluster: &ClusterState, wanted: Pla
     let clock = zone.moment(cluster.now, model.live.now);
     if wanted.event.is_none() && cluster.now > wanted.at {
         model.show_notice(format!("nothing is recorded before {clock}"));
-    } else if let Some(seen) = cluster.topics_as_of.filter(|_| !is_exact(cluster)) {
+    } else if let Some(seen) = cluster.topics_as_of
+        && !is_exact(cluster)
+    {
         let age = format::span(cluster.now.since(seen));
         model.show_notice(format!("{clock}: the last poll was {age} earlier"));
     }
