@@ -20,15 +20,14 @@ const LISTED_MAX: usize = 20;
 
 /// Returns the lines of an ACL, wrapped to the width.
 pub fn lines(model: &Model, acl: &Arc<Acl>, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let all = acls::all(cluster);
     if all.binary_search(acl).is_err() {
-        return wrap(
-            theme.dim(why_unknown(model).unwrap_or_else(|| "it has been removed".to_owned())),
-            width,
-            0,
-        );
+        let reason = why_unknown(model).unwrap_or_else(|| "it has been removed".to_owned());
+        return wrap(theme.dim(reason), width, 0);
     }
+
     let operations =
         acl.resource_type.operations().iter().filter(|operation| acl.applies_to_operation(**operation));
     let operations = operations.map(|operation| operation.name()).collect::<Vec<_>>().join(", ");
@@ -42,6 +41,7 @@ pub fn lines(model: &Model, acl: &Arc<Acl>, width: u16) -> Vec<Line<'static>> {
         ("from", theme.plain(if acl.host == "*" { "any host" } else { &acl.host })),
     ];
     let mut lines = labelled(theme, facts, width);
+
     let not_enforced = known(&cluster.unrecorded.acls).and_then(|list| list.not_enforced);
     let not_enforced = not_enforced.map(|reason| format!("the cluster does not enforce it: {reason}"));
     let mistake = acl.mistake(true).map(|mistake| format!("it does not match as intended: {mistake}"));
@@ -51,6 +51,7 @@ pub fn lines(model: &Model, acl: &Arc<Acl>, width: u16) -> Vec<Line<'static>> {
     if acl.resource_type == ResourceType::Topic {
         lines.extend(topics(model, acl, width));
     }
+
     let others = || all.iter().map(|other| &**other).filter(|other| *other != &**acl);
     let overlaps = |other: &&Acl| {
         other.resource_type == acl.resource_type
@@ -64,7 +65,8 @@ pub fn lines(model: &Model, acl: &Arc<Acl>, width: u16) -> Vec<Line<'static>> {
 }
 
 fn resource(acl: &Acl) -> String {
-    let (kind, name) = (acl.resource_type.name(), &acl.resource_name);
+    let kind = acl.resource_type.name();
+    let name = &acl.resource_name;
     match acl.pattern {
         _ if acl.resource_type == ResourceType::Cluster => "the cluster".to_owned(),
         _ if acl.has_wildcard_name() => format!("every {kind}"),
@@ -74,13 +76,16 @@ fn resource(acl: &Acl) -> String {
 }
 
 fn topics(model: &Model, acl: &Acl, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+
     let names = cluster.topics.iter().map(|topic| &*topic.columns.name);
     let names: Vec<&str> = names.filter(|name| matches(acl, name)).collect();
     let mut text = names[..names.len().min(LISTED_MAX)].join(", ");
     if names.len() > LISTED_MAX {
         text = format!("{text} and {}", count_more(names.len() - LISTED_MAX));
     }
+
     let mut lines =
         vec![section(theme, format!("Matching topics: {}", format::count(names.len() as i64)), width)];
     lines.extend(wrap(if names.is_empty() { theme.dim("none") } else { theme.plain(text) }, width, 0));

@@ -31,9 +31,11 @@ pub fn menu(frame: &mut Frame<'_>, theme: Theme, offers: &[ActionEntry], cursor:
 
 /// Draws the dialog of a change.
 pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
-    let (theme, screen) = (model.theme, frame.area());
+    let theme = model.theme;
+    let screen = frame.area();
     let width = screen.width.saturating_sub(4).min(120);
     let inner = width.saturating_sub(4);
+
     let mut lines: Vec<Line<'static>> = Vec::new();
     let mut add = |head: &str, text: String, tone: Tone| {
         lines.extend(wrap(theme.plain(format!("{head:<9}")) + theme.span(text, tone), inner, 9));
@@ -44,6 +46,7 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
     }
     let command = dialog.change.command(false, &model.settings.dev_name);
     add("command", command.line(&model.settings.cli_options), Tone::Dim);
+
     match &dialog.progress {
         ChangeProgress::Trying => {
             lines.push(theme.line("dry run in progress: nothing is changed", Tone::Dim))
@@ -56,6 +59,7 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
             );
         }
     }
+
     let (title, close) = confirmation_hint(dialog);
     let last = foot(theme, dialog, inner);
     let height = (lines.len() + last.len() + 2).min(usize::from(screen.height.saturating_sub(2))) as u16;

@@ -25,11 +25,14 @@ pub fn title(theme: Theme, cause: &Cause) -> Line<'static> {
 
 /// Returns the line for a cluster without alarms.
 pub fn verdict(model: &Model) -> Line<'static> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let ignored = cluster.ignored().map(|ignored| format!("; {ignored}")).unwrap_or_default();
-    match overview::doubt(cluster).is_none() && cluster.gaps().is_empty() {
-        true => theme.line(format!("{} no alarms{ignored}", theme.symbols().bullet), Tone::Good),
-        false => theme.line(format!("no alarms in what could be checked{ignored}"), Tone::Plain),
+    let is_all_checked = overview::doubt(cluster).is_none() && cluster.gaps().is_empty();
+    if is_all_checked {
+        theme.line(format!("{} no alarms{ignored}", theme.symbols().bullet), Tone::Good)
+    } else {
+        theme.line(format!("no alarms in what could be checked{ignored}"), Tone::Plain)
     }
 }
 
@@ -59,35 +62,34 @@ pub fn titles(model: &Model, subject: &Subject, width: u16) -> Vec<Line<'static>
 
 /// Draws the list of all causes, and what could not be checked.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
-    let (theme, cluster, screen) = (model.theme, model.cluster_state(), frame.area());
-    let area = window(
-        frame,
-        theme,
-        (screen.width.min(120), screen.height - 2),
-        "Alarms",
-        "up and down scroll, esc closes",
-    );
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let screen = frame.area();
+    let size = (screen.width.min(120), screen.height - 2);
+    let area = window(frame, theme, size, "Alarms", "up and down scroll, esc closes");
+
     let causes = cluster.causes();
-    let mut all: Vec<_> = causes.is_empty().then(|| verdict(model)).into_iter().collect();
+    let mut all = Vec::new();
+    if causes.is_empty() {
+        all.push(verdict(model));
+    }
     for cause in causes.iter().take(LISTED_MAX) {
         all.extend(lines(model, cause, area.width));
         all.push(Line::default());
     }
-    all.extend(
-        (causes.len() > LISTED_MAX).then(|| theme.line(count_more(causes.len() - LISTED_MAX), Tone::Dim)),
-    );
-    all.extend(
-        cluster.gaps().iter().flat_map(|gap| wrap(theme.dim(format!("not checked: {gap}")), area.width, 2)),
-    );
-    all.extend(
-        cluster
-            .excused()
-            .describe()
-            .into_iter()
-            .flat_map(|sentence| wrap(theme.dim(sentence), area.width, 2)),
-    );
+    if causes.len() > LISTED_MAX {
+        all.push(theme.line(count_more(causes.len() - LISTED_MAX), Tone::Dim));
+    }
+
+    for gap in cluster.gaps().iter() {
+        all.extend(wrap(theme.dim(format!("not checked: {gap}")), area.width, 2));
+    }
+    for sentence in cluster.excused().describe() {
+        all.extend(wrap(theme.dim(sentence), area.width, 2));
+    }
     if !causes.is_empty() {
         all.extend(cluster.ignored().map(|ignored| theme.line(ignored, Tone::Dim)));
     }
+
     paragraph(frame, theme, area, all, top);
 }

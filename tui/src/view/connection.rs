@@ -14,17 +14,22 @@ use crate::theme::Tone;
 
 /// Draws the pane if there is a failure to explain.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let advice = &cluster.unrecorded.advice;
-    let latest =
-        cluster.failures.values().filter(|failure| failure.is_total).max_by_key(|failure| failure.at);
     // The Lab works without a connection.
     let is_wanted = (advice.is_login || cluster.cluster.is_none()) && model.screen() != Screen::Lab;
-    let Some(failure) = latest.filter(|_| is_wanted) else { return };
+    if !is_wanted {
+        return;
+    }
+    let total_failures = cluster.failures.values().filter(|failure| failure.is_total);
+    let Some(failure) = total_failures.max_by_key(|failure| failure.at) else { return };
+
     let page = below(Rect { height: layout.cli_equivalent.y, ..frame.area() }, layout.main.y);
     let width = page.inner(PANE_MARGIN).width;
     let mut lines = wrap(theme.span(failure.error.to_string(), Tone::Bad), width, 0);
     lines.extend(advice.hints.iter().flat_map(|hint| wrap(theme.plain(format!("hint: {hint}")), width, 2)));
+
     let height = u16::try_from(lines.len()).unwrap_or(u16::MAX).saturating_add(2 * PANE_MARGIN.vertical);
     let area = below(page, page.height.saturating_sub(height));
     frame.render_widget(Clear, area);

@@ -43,6 +43,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, picker: &ContextPicker) {
     let theme = model.theme;
     let width = frame.area().width.saturating_sub(2).min(100);
     let room = width.saturating_sub(4);
+
     let matching = picker.matching();
     let (message, tone) = match (&picker.connecting, &picker.error, &picker.contexts) {
         (Some(name), ..) => (format!("connecting to {name}; esc cancels"), Tone::Note),
@@ -55,6 +56,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, picker: &ContextPicker) {
     };
     let mut lines = vec![input_line(theme, "> ", &picker.input, room)];
     lines.extend(wrap(theme.span(message, tone), room, 0));
+
     let all = picker.contexts.as_ref().map_or(0, Vec::len).min(20);
     let height = (lines.len() + all + 3) as u16;
     let inner =
@@ -62,6 +64,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, picker: &ContextPicker) {
     let [head, list] =
         Layout::vertical([Constraint::Length(lines.len() as u16), Constraint::Fill(1)]).areas(inner);
     paragraph(frame, theme, head, lines, 0);
+
     let visible = usize::from(list.height.saturating_sub(1));
     let top = (picker.cursor + 1).saturating_sub(visible);
     let rows = matching.iter().skip(top).take(visible).map(|context| cells(model, context)).collect();

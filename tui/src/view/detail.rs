@@ -41,8 +41,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
         Entity::Acl(acl) => ("ACL".to_owned(), super::acl::lines(model, acl, width)),
         Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
     };
+
     let is_polled = matches!(entity, Entity::Partition(_) | Entity::Broker(_) | Entity::Voter(_));
-    let age = super::header::page_age(model).filter(|_| is_polled);
+    let age = if is_polled { super::header::page_age(model) } else { None };
     let title = shorten_middle(&title, area.width.saturating_sub(6), theme.symbols().cut);
     let has_focus = model.in_detail || matches!(model.page(), Page::Detail(_));
     let inner = Pane::new(theme, title)
@@ -58,15 +59,18 @@ pub fn add(lines: &mut Vec<Line<'static>>, line: Line<'static>, width: u16, inde
 }
 
 fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
-    let mut lines = Vec::new();
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some(partition) = cluster.partition(topic_partition) else {
         return vec![theme.line("does not exist, or has not been loaded yet", Tone::Dim)];
     };
+
+    let mut lines = Vec::new();
     add(&mut lines, facts(model, topic_partition, &partition), width, 0);
     if let Some(text) = explain::next_failure(cluster, topic_partition) {
         add(&mut lines, theme.line(text, Tone::Dim), width, 2);
     }
+
     lines.push(section(theme, "Replicas, each with its own log end", width));
     lines.extend(super::replicas::lines(model, topic_partition, &partition, width));
     findings(model, topic_partition, width, &mut lines);
@@ -78,7 +82,8 @@ fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec
 }
 
 fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<'_>) -> Line<'static> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let health = cluster.health(topic_partition).unwrap_or(Health::Well);
     let leader = partition.leader.map_or("none".to_owned(), |id| id.to_string());
     let preferred = match (partition.leader, partition.replicas.first()) {
@@ -89,6 +94,7 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
     let epoch = partition.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
     let min = cluster.min_isr(topic_partition).map_or("?".to_owned(), |min| min.to_string());
     let isr = changed(theme, recent::isr(cluster, topic_partition), ids(partition.isr));
+
     let mut line = theme.span(health.label(), partitions::tone(health))
         + theme.dim(format!("  leader{TIE}"))
         + theme.span(changed(theme, recent::leader(cluster, topic_partition), leader), Tone::Leader)
@@ -102,6 +108,7 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
         + theme.dim(format!("  min.isr{TIE}"))
         + theme.plain(min)
         + outdated_remark(theme, cluster.config_age(&topic_partition.topic));
+
     if let Some(elr) = cluster.elr.get(topic_partition) {
         let told = |nodes: &Known<Vec<NodeId>>| match nodes {
             Ok(nodes) => ids(nodes),
@@ -122,8 +129,10 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
 }
 
 fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: &mut Vec<Line<'static>>) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     lines.extend(causes::titles(model, &Subject::Partition(topic_partition.clone()), width));
+
     let all = explain::explain(cluster, topic_partition);
     if all.is_empty() && cluster.partition(topic_partition).is_some() {
         lines.push(section(theme, "Why?", width));
@@ -142,10 +151,12 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
         };
         add(lines, theme.line(text, Tone::Plain), width, 0);
     }
+
     for (index, finding) in all.into_iter().enumerate() {
         let question = if index == 0 { "Why?" } else { "Why else?" };
         let title = format!("{question} ({})", finding.confidence.name());
         lines.push(section(theme, title, width));
+
         for (index, evidence) in finding.evidence.iter().enumerate() {
             let when = evidence.when.map_or(String::new(), |when| format!("{} ", cluster.zone.when(when)));
             let line = theme.span(format!("{} ", index + 1), Tone::Dim)
@@ -153,6 +164,7 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
                 + theme.plain(evidence.text.clone());
             add(lines, line, width, 2);
         }
+
         let so = theme.span("so   ", Part::Key) + theme.span(finding.conclusion, Tone::Note);
         add(lines, so, width, 5);
         for (index, step) in finding.next.iter().enumerate() {
@@ -164,7 +176,8 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
 
 /// Adds the newest events of a scope.
 pub fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut Vec<Line<'static>>) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let before = lines.len();
     for event in cluster.events_about(scope).take(8) {
         add(lines, event_line(model, event, !matches!(scope, Scope::Partition(_))), width, 2);
@@ -175,7 +188,8 @@ pub fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut V
 }
 
 fn event_line(model: &Model, event: &kr_monitor::event::Event, with_subject: bool) -> Line<'static> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let kind = event.change.kind();
     let subject = if with_subject { format!("{}: ", events::subject(&event.change)) } else { String::new() };
     theme.span(format!("{} ", cluster.zone.when(event.when)), Tone::Dim)
@@ -184,7 +198,8 @@ fn event_line(model: &Model, event: &kr_monitor::event::Event, with_subject: boo
 }
 
 fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let mut lines = Vec::new();
     let Some(broker) = cluster.broker(id) else {
         lines.push(theme.line("not registered, or not loaded yet", Tone::Dim));
@@ -192,6 +207,7 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         add_newest_events(model, &Scope::Broker(id), width, &mut lines);
         return lines;
     };
+
     let (_, tone) = brokers::state(cluster, broker);
     let rack = broker.rack.as_deref().unwrap_or("none");
     let mut head = theme.span(brokers::label(cluster, broker), tone)
@@ -203,6 +219,7 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         head += theme.dim(format!("  broker epoch {epoch}"));
     }
     add(&mut lines, head, width, 0);
+
     let load = cluster.loads.get(&id).copied().unwrap_or_default();
     let text = format!(
         "leads {} (preferred leader of {}), {}, {} of them not in the ISR",
@@ -212,6 +229,7 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         format::count(load.lagging)
     );
     add(&mut lines, theme.line(text, Tone::Plain), width, 0);
+
     if let Some(pulse) = cluster.pulses.get(&id) {
         let applied = match &pulse.value.applied {
             Ok(offset) => format!("{offset}"),
@@ -223,10 +241,12 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         };
         add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.pulse_age(id)), width, 0);
     }
+
     if let Some(seen) = cluster.reach.get(&id) {
         let text = format!("connection from here: {}", describe_reachability(&seen.value));
         add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.reach_age(id)), width, 0);
     }
+
     let title = if broker.is_fenced { "Effect of its failure" } else { "If it fails now" };
     lines.push(section(theme, title, width));
     blast(model, id, broker.is_fenced, width, &mut lines);
@@ -247,7 +267,8 @@ fn describe_reachability(reach: &Reachability) -> String {
 }
 
 fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec<Line<'static>>) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     if is_fenced {
         let load = cluster.loads.get(&id).copied().unwrap_or_default();
         let text = format!(
@@ -259,6 +280,7 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
         add(lines, theme.line(text, Tone::Plain), width, 0);
         return;
     }
+
     let blast = explain::blast(cluster, id);
     let tone = if blast.offline > 0 {
         Tone::Bad
@@ -270,6 +292,7 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
     let line = theme.plain(format!("another leader for {}, ", format::counted(blast.leaders, "partition")))
         + theme.span(format!("{} fall below min ISR, {} go offline", blast.under_min, blast.offline), tone);
     add(lines, line, width, 0);
+
     if let Some(reason) = explain::no_failover(cluster, &[id]) {
         add(lines, theme.line(format!("but {reason}"), Tone::Bad), width, 0);
     }
@@ -315,9 +338,11 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) 
 }
 
 fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let mut lines = Vec::new();
     add(&mut lines, super::quorum::margin(model), width, 0);
+
     lines.push(section(theme, "Active controllers", width));
     let headings = vec![Heading::right("EPOCH"), Heading::right("LEADER"), Heading::left("SINCE")];
     let rows = cluster.terms.iter().map(|term| {
@@ -328,6 +353,7 @@ fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         ]
     });
     lines.extend(DataTable::new(theme, headings, rows.collect()).into_lines(width));
+
     if cluster.broker(id).is_some() {
         lines.push(section(theme, format!("Broker {id}"), width));
         lines.extend(broker(model, id, width));
@@ -339,53 +365,67 @@ fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
 }
 
 fn event(model: &Model, number: u64, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some(event) = cluster.event(number) else {
         return vec![theme.line("no longer kept: too old", Tone::Dim)];
     };
+
     let mut lines = Vec::new();
     add(&mut lines, event_line(model, event, true), width, 2);
     let offset = event.offset.map_or(String::new(), |offset| format!(", offset {offset}"));
     add(&mut lines, theme.line(format!("source: {}{offset}", event.source.name()), Tone::Dim), width, 0);
-    let ways = match Page::of_change(&event.change) {
+    let key_hint = match Page::of_change(&event.change) {
         Some(_) => "enter opens the resource, t shows the cluster at that moment",
         None => "t shows the cluster at that moment",
     };
     if matches!(model.page(), Page::Detail(_)) {
-        add(&mut lines, theme.line(ways, Tone::Dim), width, 0);
+        add(&mut lines, theme.line(key_hint, Tone::Dim), width, 0);
     }
-    let count = |kind: EventKind| -> i64 {
-        event_groups::of_batch(&cluster.event_groups, number)
-            .filter(|event_group| event_group.kind == kind)
-            .map(|event_group| i64::from(event_group.count))
-            .sum()
-    };
-    let all: i64 = EventKind::ALL.into_iter().map(count).sum();
-    if all > 1 {
-        lines.push(section(theme, "Changed together with it", width));
-        let offline: u32 = event_groups::of_batch(&cluster.event_groups, number)
-            .map(|event_group| event_group.offline)
-            .sum();
-        let text = format!(
-            "{} changes: {} leader changes, {} ISR shrinks, {} ISR expands, {} offline",
-            format::count(all),
-            format::count(count(EventKind::Leader)),
-            format::count(count(EventKind::IsrShrink)),
-            format::count(count(EventKind::IsrExpand)),
-            format::count(offline.into())
-        );
-        add(&mut lines, theme.line(text, Tone::Plain), width, 0);
-        let first = event_groups::of_batch(&cluster.event_groups, number)
-            .next()
-            .map_or(number, |event_group| event_group.batch);
-        let others = (first.max(cluster.first_event())..cluster.events_seen).filter(|other| *other != number);
-        let others = others.map_while(|number| cluster.event(number));
-        for other in others.take_while(|other| other.batch == event.batch).take(12) {
-            add(&mut lines, event_line(model, other, true), width, 2);
-        }
-    }
+
+    add_batch(model, event, number, width, &mut lines);
     if let Some(partition) = event.change.topic_partition() {
         findings(model, partition, width, &mut lines);
     }
     lines
+}
+
+/// Adds a summary of the batch of an event and its first other events, unless the event is alone in it.
+fn add_batch(
+    model: &Model,
+    event: &kr_monitor::event::Event,
+    number: u64,
+    width: u16,
+    lines: &mut Vec<Line<'static>>,
+) {
+    const OTHERS_MAX: usize = 12;
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let groups = || event_groups::of_batch(&cluster.event_groups, number);
+    let count = |kind: EventKind| -> i64 {
+        groups().filter(|group| group.kind == kind).map(|group| i64::from(group.count)).sum()
+    };
+    let all: i64 = EventKind::ALL.into_iter().map(count).sum();
+    if all <= 1 {
+        return;
+    }
+
+    lines.push(section(theme, "Changed together with it", width));
+    let offline: u32 = groups().map(|group| group.offline).sum();
+    let text = format!(
+        "{} changes: {} leader changes, {} ISR shrinks, {} ISR expands, {} offline",
+        format::count(all),
+        format::count(count(EventKind::Leader)),
+        format::count(count(EventKind::IsrShrink)),
+        format::count(count(EventKind::IsrExpand)),
+        format::count(offline.into())
+    );
+    add(lines, theme.line(text, Tone::Plain), width, 0);
+
+    let first = groups().next().map_or(number, |group| group.batch);
+    let others = (first.max(cluster.first_event())..cluster.events_seen).filter(|other| *other != number);
+    let others = others.map_while(|number| cluster.event(number));
+    for other in others.take_while(|other| other.batch == event.batch).take(OTHERS_MAX) {
+        add(lines, event_line(model, other, true), width, 2);
+    }
 }

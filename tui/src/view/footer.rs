@@ -48,6 +48,7 @@ pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         let line = theme.line(format!(" {text}"), Part::Title);
         return frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
     }
+
     // In the Lab, only its own keys are shown, because there is little room.
     let is_lab =
         matches!(model.page(), Page::List { screen: Screen::Lab, .. }) && !model.settings.is_read_only;
@@ -60,12 +61,11 @@ pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let mut shown: Vec<(&str, &str)> = hinted
         .filter_map(|command| {
             let hint = command.hint?;
-            Some((
-                command.keys[0],
-                if command.what == CommandAction::Pause { pause_hint(model) } else { hint },
-            ))
+            let hint = if command.what == CommandAction::Pause { pause_hint(model) } else { hint };
+            Some((command.keys[0], hint))
         })
         .collect();
+
     let width = |shown: &[(&str, &str)]| -> usize {
         shown.iter().map(|(key, hint)| key.len() + hint.len() + 3).sum()
     };
@@ -77,6 +77,7 @@ pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     if width(&shown) + width(&[palette]) <= usize::from(area.width) {
         shown.insert(shown.len().saturating_sub(2), palette);
     }
+
     let spans = |(key, hint)| [theme.span(format!(" {key}"), Part::Key), theme.plain(format!(" {hint} "))];
     frame.render_widget(shown.into_iter().flat_map(spans).collect::<Line<'_>>(), area);
 }

@@ -22,24 +22,29 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, form: &Form) {
     let theme = model.theme;
     let width = frame.area().width.saturating_sub(4).min(96);
     let inner = width.saturating_sub(4);
+
     let mut lines = Vec::new();
     for (index, ((label, _), value)) in form.kind.fields().iter().zip(&form.values).enumerate() {
         let label = format!("{label:<LABEL$}");
-        lines.push(match index == form.focus {
-            true => input_line(theme, &label, value, inner),
-            false => theme.dim(label) + theme.plain(tail(value, inner.saturating_sub(LABEL as u16))),
+        lines.push(if index == form.focus {
+            input_line(theme, &label, value, inner)
+        } else {
+            theme.dim(label) + theme.plain(tail(value, inner.saturating_sub(LABEL as u16)))
         });
     }
     lines.push(Line::default());
+
     lines.extend(present(model, form).into_iter().flat_map(|line| wrap(line, inner, LABEL)));
     let (label, about) = form.kind.fields()[form.focus];
     lines.extend(wrap(theme.dim(format!("{label}: {about}")), inner, 2));
-    let mut said: Vec<&str> = form.error.iter().flat_map(|error| error.lines()).collect();
+
+    let mut error_lines: Vec<&str> = form.error.iter().flat_map(|error| error.lines()).collect();
     // The reason must be visible even if the window is too low for the warnings.
-    said.sort_by_key(|line| line.starts_with("warning"));
-    for line in said {
+    error_lines.sort_by_key(|line| line.starts_with("warning"));
+    for line in error_lines {
         lines.extend(wrap(theme.span(line, Tone::Warn), inner, 2));
     }
+
     let (rows, hint) = match (form.is_choosing(), form.values.len()) {
         (true, _) => (SUGGESTION_ROWS, "up down select, enter takes it, esc cancels"),
         (false, 1) => (0, "enter shows a preview, esc cancels"),
@@ -56,7 +61,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, form: &Form) {
 
 /// Returns the value that the change replaces.
 fn present(model: &Model, form: &Form) -> Option<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let value = match &form.kind {
         FormKind::AddPartitions(topic) => {
             format::counted(cluster.topic(topic)?.columns.len() as i64, "partition")
@@ -72,8 +78,10 @@ fn present(model: &Model, form: &Form) -> Option<Line<'static>> {
 }
 
 fn suggestions(frame: &mut Frame<'_>, model: &Model, form: &Form, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let FormKind::EditConfig(topic) = &form.kind else { return };
+
     let found = form.suggestions(cluster);
     let why = match cluster.unrecorded.configs_of(topic) {
         None => "loading the configs".to_owned(),

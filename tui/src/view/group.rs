@@ -38,7 +38,8 @@ const TALL_CHART: u16 = 10;
 
 /// Draws a group, as a page or beside a list.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, id: &str, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let pane = Pane::new(theme, shorten_middle(id, area.width / 3, theme.symbols().cut));
     let Some(track) = cluster.group_details.get(id) else {
         let inner = pane.focused(has_focus(model)).draw(frame, area);
@@ -50,11 +51,13 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, id: &str, area: Rect) {
         };
         return paragraph(frame, theme, inner, wrap(theme.dim(text), inner.width, 0), 0);
     };
+
     let page = GroupPage { model, theme, id, track };
     let rest = page.draw_head(frame, pane, area);
-    match area.width >= TWO_COLUMNS && area.height >= 20 {
-        true => page.draw_columns(frame, rest),
-        false => page.draw_stacked(frame, rest),
+    if area.width >= TWO_COLUMNS && area.height >= 20 {
+        page.draw_columns(frame, rest);
+    } else {
+        page.draw_stacked(frame, rest);
     }
 }
 
@@ -134,18 +137,23 @@ impl GroupPage<'_> {
 
     /// Returns the status, the lag, the state and the protocol.
     fn summary(&self, width: u16) -> Vec<Line<'static>> {
-        let (theme, cluster, detail) = (self.theme, self.model.cluster_state(), &self.track.latest.value);
+        let theme = self.theme;
+        let cluster = self.model.cluster_state();
+        let detail = &self.track.latest.value;
+        let as_of = self.track.latest.as_of;
         let report = self.track.report();
+
         let mut state = Line::default();
         if let Some(status) = groups::status(cluster, self.id) {
             state += theme.span(format!("{} {}  ", theme.symbols().bullet, status.label()), status.tone);
         }
         state += theme.span(&*detail.state, groups::state_tone(&detail.state));
-        let since = report.map(|report| report.state_since);
-        let since = since.filter(|since| lag::time_lag(*since, self.track.latest.as_of).is_some());
-        state.extend(
-            since.map(|since| theme.dim(format!(" for {}", lasting(since, self.track.latest.as_of)))),
-        );
+        if let Some(since) = report.map(|report| report.state_since)
+            && lag::time_lag(since, as_of).is_some()
+        {
+            state += theme.dim(format!(" for {}", lasting(since, as_of)));
+        }
+
         let listed = cluster.listed_group(self.id);
         let group_type =
             report.map(|report| &report.group_type).or(listed.and_then(|group| group.group_type.as_ref()));
@@ -160,12 +168,15 @@ impl GroupPage<'_> {
         ];
         let tied = facts.into_iter().flatten().map(|fact| fact.replace(' ', "\u{a0}"));
         let facts = theme.line(tied.collect::<Vec<_>>().join(", "), Tone::Dim);
+
         let lines = [Some(state), Some(self.lag()), self.outlook(), Some(facts)];
         lines.into_iter().flatten().flat_map(|line| wrap(line, width, 0)).collect()
     }
 
     fn lag(&self) -> Line<'static> {
-        let (theme, total, as_of) = (self.theme, self.track.total(), self.track.latest.as_of);
+        let theme = self.theme;
+        let total = self.track.total();
+        let as_of = self.track.latest.as_of;
         let records = match (total.exact(), total.at_least(), &self.track.latest.value.offsets) {
             (Some(lag), ..) => format::counted(lag, "record"),
             (None, Some(lag @ 1..), _) => format!("at least {}", format::counted(lag, "record")),
@@ -174,9 +185,12 @@ impl GroupPage<'_> {
             }
             _ => "unknown".to_owned(),
         };
+
         let mut line = theme.dim("lag ") + theme.span(records, Part::Title);
         let since = self.track.unread_since().filter(|since| lag::time_lag(*since, as_of).is_some());
-        if let Some(since) = since.filter(|_| total.at_least() > Some(0)) {
+        if let Some(since) = since
+            && total.at_least() > Some(0)
+        {
             line = line
                 + theme.dim(", ")
                 + theme.span(lasting(since, as_of), Part::Title)
@@ -188,7 +202,10 @@ impl GroupPage<'_> {
     /// Returns the trend of the lag and the time until the group has caught up, if the details are current.
     fn outlook(&self) -> Option<Line<'static>> {
         let track = self.model.cluster_state().group_track(self.id)?;
-        let (theme, symbols, trend) = (self.theme, self.theme.symbols(), lag::trend(track)?);
+        let trend = lag::trend(track)?;
+
+        let theme = self.theme;
+        let symbols = theme.symbols();
         let rate =
             track.lag.rate().map(|rate| format!(", {} records/s", format::rate(rate))).unwrap_or_default();
         Some(match (trend, lag::catch_up(track)) {
@@ -205,7 +222,10 @@ impl GroupPage<'_> {
 
     /// Returns the findings, and the reasons why there may be more.
     fn explanation(&self, width: u16) -> Vec<Line<'static>> {
-        let (theme, cluster, report) = (self.theme, self.model.cluster_state(), self.track.report());
+        let theme = self.theme;
+        let cluster = self.model.cluster_state();
+        let report = self.track.report();
+
         let mut lines = Vec::new();
         let mut add = |text: String, tone| lines.extend(wrap(theme.span(text, tone), width, 2));
         if let Some(age) = cluster.group_age(self.id) {
@@ -225,9 +245,10 @@ impl GroupPage<'_> {
             lines.extend(causes::lines(self.model, cause, width));
             return lines;
         }
+
         // The search through all groups may have watched the rebalance for longer.
-        let stuck =
-            cluster.stuck_rebalance(self.id).filter(|_| report.is_none_or(|report| report.stuck.is_none()));
+        let is_reported_stuck = report.is_some_and(|report| report.stuck.is_some());
+        let stuck = if is_reported_stuck { None } else { cluster.stuck_rebalance(self.id) };
         let has_findings = stuck.is_some() || report.is_some_and(|report| !report.findings.is_empty());
         if let Some(stuck) = stuck {
             add(format!("the rebalance is stuck: {}", stuck.describe()), Tone::Bad);
@@ -247,12 +268,14 @@ impl GroupPage<'_> {
             (Some(_), _) if !has_findings => add("no problems found".to_owned(), Tone::Good),
             (Some(_), _) => {}
         }
-        let is_estimated = self.track.unread_since().is_some_and(|since| !since.is_exact);
-        let gap = report.and_then(|report| report.time_gap.as_ref()).filter(|_| is_estimated);
+
         let findings = report.iter().flat_map(|report| &report.findings);
         lines.extend(findings.flat_map(|finding| self.finding(finding, width)));
-        let gap = gap.map(|gap| theme.dim(format!("the lag in time is a lower bound: {gap}")));
-        lines.extend(gap.into_iter().flat_map(|gap| wrap(gap, width, 2)));
+
+        let is_estimated = self.track.unread_since().is_some_and(|since| !since.is_exact);
+        if is_estimated && let Some(gap) = report.and_then(|report| report.time_gap.as_ref()) {
+            lines.extend(wrap(theme.dim(format!("the lag in time is a lower bound: {gap}")), width, 2));
+        }
         lines
     }
 
@@ -286,20 +309,26 @@ impl GroupPage<'_> {
 
     /// Draws the explanation, the partitions and the members in one scrolling pane.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) {
-        let (theme, tables) = (self.theme, GroupTables::of(self.theme, self.track));
+        let theme = self.theme;
+        let tables = GroupTables::of(theme, self.track);
         let inner = self.aged(Pane::new(theme, "Why?")).focused(has_focus(self.model)).draw(frame, area);
-        let (mut lines, height) = (self.explanation(inner.width), usize::from(inner.height));
+        let mut lines = self.explanation(inner.width);
+        let height = usize::from(inner.height);
+
         // Each table has a title and headings, unless it is empty.
         let length = |rows: usize| if rows == 0 { 0 } else { rows + 2 };
         let total =
             lines.len() + GroupTable::ALL.map(|table| length(tables.len(table))).iter().sum::<usize>();
         let top = self.model.detail_top.min(total.saturating_sub(height));
+
         for table in GroupTable::ALL {
-            let (title, count) = (table.title(), tables.len(table));
+            let title = table.title();
+            let count = tables.len(table);
             if count == 0 {
                 continue;
             }
             lines.push(section(theme, format!("{title}: {}", format::count(count as i64)), inner.width));
+
             // Only visible rows are formatted, and the headings stay above them.
             let first = top.saturating_sub(lines.len()).min(count);
             let end = lines.len() + 1 + count;
@@ -312,16 +341,20 @@ impl GroupPage<'_> {
 
     /// Draws the explanation above the members, and the partitions beside both.
     fn draw_columns(&self, frame: &mut Frame<'_>, area: Rect) {
-        let (theme, tables) = (self.theme, GroupTables::of(self.theme, self.track));
+        let theme = self.theme;
+        let tables = GroupTables::of(theme, self.track);
         let [left, right] = Layout::horizontal([Constraint::Fill(2), Constraint::Fill(3)]).areas(area);
+
         let lines = self.explanation(left.inner(PANE_MARGIN).width);
-        let members =
-            (tables.len(GroupTable::Members).min(usize::from(left.height / 3)) as u16 + 3).min(left.height);
-        let height = (lines.len().min(1_000) as u16 + 2).min(left.height - members);
+        let member_rows = tables.len(GroupTable::Members).min(usize::from(left.height / 3)) as u16;
+        let members_height = (member_rows + 3).min(left.height);
+        let height = (lines.len().min(1_000) as u16 + 2).min(left.height - members_height);
         let inner = self.aged(Pane::new(theme, "Why?")).draw(frame, Rect { height, ..left });
         paragraph(frame, theme, inner, lines, self.model.detail_top);
+
         for (table, area) in GroupTable::ALL.into_iter().zip([right, below(left, height)]) {
-            let (title, count) = (table.title(), tables.len(table));
+            let title = table.title();
+            let count = tables.len(table);
             let pane = Pane::new(theme, format!("{title}: {}", format::count(count as i64)));
             let inner = self.aged(pane).focused(has_focus(self.model) && area == right).draw(frame, area);
             let rows = usize::from(inner.height.saturating_sub(1));

@@ -118,7 +118,9 @@ fn logo(model: &Model) -> &'static str {
 
 /// Draws the mark of the past, a message and the worst alarm on a screen that is too small for panes.
 pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
-    let (theme, area) = (model.theme, frame.area());
+    let theme = model.theme;
+    let area = frame.area();
+
     let mut lines = Vec::new();
     if let Some(frozen) = &model.frozen {
         let mut texts = describe_playback(model, frozen);
@@ -133,6 +135,7 @@ pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
             _ => lines.push(badge.into()),
         }
     }
+
     let text = format!("terminal too small: {MIN_COLUMNS}x{MIN_ROWS} needed; ctrl-c quits");
     lines.push(theme.line(text, Tone::Plain));
     let alarms = current_alarms(model);
@@ -235,6 +238,7 @@ fn state(model: &Model) -> (Vec<String>, Tone) {
     if let Some(frozen) = &model.frozen {
         return (describe_playback(model, frozen), Tone::Plain);
     }
+
     let age = |since: Time| format::span(cluster.now.since(since));
     let lasting = |since: Time| format!(" for {}", age(since));
     let (word, detail, tone) = match (cluster.lost_since(), oldest(model)) {
@@ -246,19 +250,20 @@ fn state(model: &Model) -> (Vec<String>, Tone) {
         (None, None) if cluster.failures.is_empty() => ("connecting", String::new(), Tone::Dim),
         (None, None) => ("NO CONNECTION", String::new(), Tone::Bad),
         (None, Some(oldest)) => {
-            let (word, tone) = match page_age(model).is_none() {
-                true => ("LIVE", Tone::Good),
+            let (word, tone) = if page_age(model).is_none() {
+                ("LIVE", Tone::Good)
+            } else if model.clock.since(model.arrived).as_secs() < ANSWERED_AFTER_S {
                 // Data that is as old as the last visit of the page is being requested.
-                false if model.clock.since(model.arrived).as_secs() < ANSWERED_AFTER_S => {
-                    ("LOADING", Tone::Note)
-                }
-                false => ("STALE", Tone::Warn),
+                ("LOADING", Tone::Note)
+            } else {
+                ("STALE", Tone::Warn)
             };
             // On a narrow screen, the controller is more important than the age of current data.
             let has_age = tone != Tone::Good || model.size.0 >= AGE_WIDTH_MIN;
             (word, if has_age { format!(" age {}", age(oldest)) } else { String::new() }, tone)
         }
     };
+
     let bullet = model.theme.symbols().bullet;
     (vec![format!("{bullet} {word}{detail}"), format!("{word}{detail}"), word.to_owned()], tone)
 }
@@ -307,6 +312,7 @@ fn oldest(model: &Model) -> Option<Time> {
     // While the metadata log is followed, its data remains valid until the next record.
     let is_exact = state.follows_log();
     let topics = if is_exact { quorum.or(cluster) } else { state.topics_as_of };
+
     match (model.page(), model.screen()) {
         (Page::Detail(Entity::Partition(_) | Entity::Topic(_)), _) if is_exact => topics,
         (Page::List { .. }, Screen::Topics | Screen::Partitions) if is_exact => topics,

@@ -23,7 +23,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 }
 
 fn nodes(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, lab) = (model.theme, &model.cluster_state().lab);
+    let theme = model.theme;
+    let lab = &model.cluster_state().lab;
     let pane = Pane::new(theme, "Nodes");
     let text = match (&lab.gap, lab.as_of) {
         (None, Some(_)) => return list::draw(frame, model, pane, area),
@@ -37,7 +38,8 @@ fn nodes(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 
 /// Draws the effects of the last fault. If there are too many, draws the first one and the newest.
 fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some(fault) = cluster.lab.last_fault() else {
         let inner = Pane::new(theme, "Effects").draw(frame, area);
         let text = match model.frozen {
@@ -52,6 +54,7 @@ fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         };
         return paragraph(frame, theme, inner, wrap(theme.dim(text), inner.width, 0), 0);
     };
+
     let title = format!("After: {} at {}", fault.words(), cluster.zone.clock(fault.at));
     let inner = Pane::new(theme, title).draw(frame, area);
     let line = |effect: &FaultEffect| {
@@ -61,6 +64,7 @@ fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         wrap(line, inner.width, if inner.width < 50 { 2 } else { 16 })
     };
     let mut lines: Vec<Line<'static>> = consequences(cluster).iter().flat_map(line).collect();
+
     let room = usize::from(inner.height).max(2);
     if lines.len() > room {
         let hidden = lines.len() - room + 1;
@@ -71,7 +75,8 @@ fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 }
 
 fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, report) = (model.theme, &model.cluster_state().lab.probe);
+    let theme = model.theme;
+    let report = &model.cluster_state().lab.probe;
     let is_past = model.frozen.is_some();
     let title = match (model.has_probe, report) {
         (_, None) if is_past => "Probe",
@@ -80,6 +85,7 @@ fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         _ => "Probe: 100 records a second, acks=all, read back",
     };
     let inner = Pane::new(theme, title).draw(frame, area);
+
     let Some(report) = report else {
         let text = match (is_past, model.has_probe) {
             (true, _) => "there was none at this moment",
@@ -90,10 +96,12 @@ fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         };
         return paragraph(frame, theme, inner, wrap(theme.dim(text), inner.width, 0), 0);
     };
+
     let mut lines = probe_report(theme, report);
     let rest = layout::below(inner, lines.len() as u16);
     lines.truncate(usize::from(inner.height));
     paragraph(frame, theme, inner, lines, 0);
+
     let [label, bars] = Layout::horizontal([Constraint::Length(18), Constraint::Fill(1)]).areas(rest);
     let rates: Vec<u64> = report.per_second.iter().map(|count| u64::from(*count)).collect();
     frame.render_widget(theme.dim("writes per second"), label);
@@ -108,25 +116,28 @@ fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
         let tone = if count > 0 { Tone::Bad } else { Tone::Good };
         (format!("{} {name}{mark}", format::count(count as i64)), tone)
     };
-    let mut first = Line::default();
+    let mut anomalies = Line::default();
     for (text, tone) in [
         bad(counts.lost, "lost"),
         bad(counts.duplicated, "duplicated"),
         bad(counts.reordered, "out of order"),
     ] {
-        first.push_span(theme.span(text + "  ", tone));
+        anomalies.push_span(theme.span(text + "  ", tone));
     }
-    let first = first + theme.plain(format!("of {} acknowledged", format::count(counts.acknowledged as i64)));
+    let anomalies =
+        anomalies + theme.plain(format!("of {} acknowledged", format::count(counts.acknowledged as i64)));
+
     let pause = |pause: Option<kr_monitor::lab::report::Pause>| {
         pause.map_or("-".to_owned(), |pause| format::span(pause.span))
     };
-    let second = format!(
+    let pauses = format!(
         "longest pause  {} writing  {} reading",
         pause(report.longest_write),
         pause(report.longest_read)
     );
+
     let span = |span: Option<std::time::Duration>| span.map_or("-".to_owned(), format::span);
-    let third = format!(
+    let latency = format!(
         "write latency  {} median  {} p99    {} sent  {} read  {} failed",
         span(report.median),
         span(report.p99),
@@ -134,7 +145,8 @@ fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
         format::count(counts.read as i64),
         format::count(counts.failed as i64)
     );
-    let mut lines = vec![first, theme.line(second, Tone::Plain), theme.line(third, Tone::Plain)];
+
+    let mut lines = vec![anomalies, theme.line(pauses, Tone::Plain), theme.line(latency, Tone::Plain)];
     lines.extend(report.error.as_ref().map(|error| theme.line(format!("last error: {error}"), Tone::Warn)));
     lines
 }

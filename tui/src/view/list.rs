@@ -73,9 +73,12 @@ pub fn sort_arrow(model: &Model, column: &Column) -> Option<&'static str> {
 
 /// Draws the list of the page in a pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
-    let (theme, list, table) = (model.theme, model.list(), model.screen().table());
+    let theme = model.theme;
+    let list = model.list();
+    let table = model.screen().table();
     let inner = layout::below(area.inner(PANE_MARGIN), layout::list_head_rows(model));
     let height = usize::from(inner.height.saturating_sub(1));
+
     // The text of an event says its kind as well, and needs the room on a narrow screen.
     let is_narrow = model.screen() == Screen::Events && model.size.0 < layout::TWO_PANES;
     let is_left_out = |column: &Column| list.hidden.contains(column.id) || is_narrow && column.id == "kind";
@@ -85,6 +88,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
         .map(|column| heading(column, sort_arrow(model, column)).min_width(column.width))
         .collect();
     let chosen = fitting_columns(&all, inner.width);
+
     // Marks have a column of their own as soon as there is one.
     let marks = (!list.marks.is_empty()).then(|| Heading::left(" "));
     let mark_columns = usize::from(marks.is_some());
@@ -97,6 +101,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
         });
         mark.into_iter().chain(chosen.iter().map(|index| cell(model, wanted[*index], *row))).collect()
     };
+
     let top = list.top.min(list.rows.len().saturating_sub(1));
     let is_selected = model.subject() == list.cursor.as_ref();
     let is_focused = is_selected && !model.in_detail && model.overlay.is_none();
@@ -110,7 +115,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
 
 /// Returns the line that stands for the folded internal topics, with their worst state.
 pub fn internal_topics(model: &Model) -> Line<'static> {
-    let (theme, cluster, list) = (model.theme, model.cluster_state(), model.list());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let list = model.list();
     if !list.has_folded() {
         return Line::default();
     }
@@ -134,14 +141,20 @@ pub fn internal_topics(model: &Model) -> Line<'static> {
 
 /// Returns the pane of the list, with a title such as `Partitions: 412 of 9,981   filter: isr<rf`.
 pub fn pane(model: &Model) -> Pane {
-    let (theme, list, name) = (model.theme, model.list(), model.screen().name());
-    let total = format::count(list.total as i64);
-    let mut pane = match list.filter.is_empty() {
-        _ if list.total == 0 && unrecorded::why_unknown(model).is_some() => Pane::new(theme, name),
-        true => Pane::new(theme, format!("{name}: {}", format::count(list.total_without_folded as i64))),
-        false => Pane::new(theme, format!("{name}: {} of {total}", format::count(list.rows.len() as i64)))
-            .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
+    let theme = model.theme;
+    let list = model.list();
+    let name = model.screen().name();
+
+    let mut pane = if list.total == 0 && unrecorded::why_unknown(model).is_some() {
+        Pane::new(theme, name)
+    } else if list.filter.is_empty() {
+        Pane::new(theme, format!("{name}: {}", format::count(list.total_without_folded as i64)))
+    } else {
+        let total = format::count(list.total as i64);
+        Pane::new(theme, format!("{name}: {} of {total}", format::count(list.rows.len() as i64)))
+            .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note))
     };
+
     pane = pane.note(outdated(theme, page_age(model))).tip(keys_of_changes(model));
     if !list.marks.is_empty() {
         pane = pane.subtitle(theme.span(format!("  {} marked", list.marks.len()), Tone::Note));
@@ -161,7 +174,9 @@ fn keys_of_changes(model: &Model) -> &'static str {
 
 /// Returns the reasons why the list may be incomplete.
 fn gaps(model: &Model) -> Vec<String> {
-    let (cluster, screen) = (model.cluster_state(), model.screen());
+    let cluster = model.cluster_state();
+    let screen = model.screen();
+
     let mut gaps = Vec::new();
     let missing = cluster.groups.as_ref().map_or(0, |seen| seen.value.1.len());
     if screen == Screen::Groups && missing > 0 {
@@ -171,6 +186,7 @@ fn gaps(model: &Model) -> Vec<String> {
     if screen == Screen::Groups {
         gaps.extend(cluster.group_gap());
     }
+
     let HiddenLists { topics, groups } = &cluster.diagnosis.hidden;
     match (screen, topics, groups) {
         (Screen::Topics | Screen::Partitions, Some(hidden), _) | (Screen::Groups, None, Some(hidden)) => {

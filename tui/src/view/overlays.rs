@@ -43,12 +43,14 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
 }
 
 fn help(frame: &mut Frame<'_>, model: &Model, top: usize) {
-    let (theme, screen) = (model.theme, frame.area());
+    let theme = model.theme;
+    let screen = frame.area();
     let size = (screen.width.min(100), screen.height - 2);
     let area = window(frame, theme, size, "Help", "up and down scroll, esc closes");
     let entry = |keys: &str, text: String| {
         wrap(theme.span(format!("{keys:<19} "), Part::Key) + theme.plain(text), area.width, 20)
     };
+
     let (own, others): (Vec<&Command>, Vec<&Command>) =
         COMMANDS.iter().partition(|command| command.is_of_page(model));
     let groups = others.chunk_by(|one, other| one.group == other.group);
@@ -65,6 +67,7 @@ fn help(frame: &mut Frame<'_>, model: &Model, top: usize) {
         }
         lines.push(Line::default());
     }
+
     let title = format!("Columns of {} (filter by these names)", model.screen().name());
     lines.push(section(theme, title, area.width));
     for column in model.screen().table().columns {
@@ -121,12 +124,15 @@ fn filter(frame: &mut Frame<'_>, theme: Theme, input: &str, error: Option<&str>)
 }
 
 fn columns(frame: &mut Frame<'_>, model: &Model, cursor: usize, is_choice: bool) {
-    let (theme, columns) = (model.theme, model.screen().table().columns);
-    let (title, close) = match is_choice {
-        true => ("Columns", "space shows or hides, esc closes"),
-        false => ("Sort by", "enter sorts, again reverses, esc closes"),
+    let theme = model.theme;
+    let columns = model.screen().table().columns;
+    let (title, close) = if is_choice {
+        ("Columns", "space shows or hides, esc closes")
+    } else {
+        ("Sort by", "enter sorts, again reverses, esc closes")
     };
     let area = window(frame, theme, (84, columns.len() as u16 + 2), title, close);
+
     let line = |column: &Column| {
         let sign = match (is_choice, model.list().hidden.contains(column.id)) {
             (true, true) => "[ ]",
@@ -139,11 +145,14 @@ fn columns(frame: &mut Frame<'_>, model: &Model, cursor: usize, is_choice: bool)
 }
 
 fn calls(frame: &mut Frame<'_>, model: &Model, back: usize) {
-    let (theme, cluster, screen) = (model.theme, &model.live, frame.area());
+    let theme = model.theme;
+    let cluster = &model.live;
+    let screen = frame.area();
     let size = (screen.width.min(120), screen.height - 4);
     let cost = &cluster.traffic;
     let title = format!("Requests of this screen: {}/s, {}/s", cost.requests, format::bytes(cost.bytes));
     let area = window(frame, theme, size, &title, "up and down scroll, esc closes");
+
     let failures = cluster.failures.values().flat_map(|failure| {
         let node = failure.node.map_or(String::new(), |id| format!(" of node {id}"));
         let at = cluster.zone.clock(failure.at);
@@ -156,6 +165,7 @@ fn calls(frame: &mut Frame<'_>, model: &Model, back: usize) {
     if cluster.calls.is_empty() {
         return frame.render_widget(theme.dim("no requests yet"), rest);
     }
+
     let headings = vec![
         Heading::left("TIME"),
         Heading::left("REQUEST").min_width(24),

@@ -63,29 +63,35 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 /// Returns the age of a pane's data if it is outdated, or if the cluster does not answer.
 fn age(model: &Model, as_of: Option<Time>) -> Span<'static> {
     let cluster = model.cluster_state();
-    match cluster.lost_since().or_else(|| cluster.quorum_lost_since()) {
-        Some(since) => text::age_after(model.theme, cluster.now, since, std::time::Duration::ZERO),
-        None => match as_of.filter(|_| !cluster.is_before_start()) {
-            Some(as_of) => text::age(model.theme, cluster.now, as_of),
-            None => text::outdated(model.theme, super::header::page_age(model)),
-        },
+    if let Some(since) = cluster.lost_since().or_else(|| cluster.quorum_lost_since()) {
+        return text::age_after(model.theme, cluster.now, since, std::time::Duration::ZERO);
+    }
+    match as_of {
+        Some(as_of) if !cluster.is_before_start() => text::age(model.theme, cluster.now, as_of),
+        _ => text::outdated(model.theme, super::header::page_age(model)),
     }
 }
 
 fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let extent = if cluster.gaps().is_empty() { "" } else { " (incomplete)" };
     let pane = Pane::new(theme, format!("Health{extent}")).note(age(model, None));
     let inner = area.inner(PANE_MARGIN);
+
     if cluster.topics_as_of.is_none() {
-        let is_away = cluster.cluster.is_none() && cluster.failures.values().any(|failure| failure.is_total);
-        let away = "unknown without a connection";
+        let is_disconnected =
+            cluster.cluster.is_none() && cluster.failures.values().any(|failure| failure.is_total);
+        let reason = if is_disconnected { "unknown without a connection" } else { "loading topics" };
         pane.draw(frame, area);
-        let lines = wrap(theme.dim(if is_away { away } else { "loading topics" }), inner.width, 0);
+        let lines = wrap(theme.dim(reason), inner.width, 0);
         return paragraph(frame, theme, inner, lines, 0);
     }
-    let (alarms, counts) = (cluster.causes(), counts(cluster));
+
+    let alarms = cluster.causes();
+    let counts = counts(cluster);
     let room = usize::from(inner.height);
+
     // With enough room, all counts are listed beside all alarms.
     if inner.width >= 2 * COUNTS_WIDTH - 4 && room >= counts.len() {
         let [left, right] =
@@ -94,31 +100,43 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         if alarms.is_empty() {
             lines.push(causes::verdict(model));
         }
+
         pane.hint(more_alarms(alarms, left_out)).draw(frame, area);
         let mut rows: Vec<Line<'static>> = count_rows(theme, &counts);
-        rows.extend((rows.len() < room).then(|| health_bar(model, COUNTS_WIDTH - 4)));
+        if rows.len() < room {
+            rows.push(health_bar(model, COUNTS_WIDTH - 4));
+        }
         paragraph(frame, theme, left, rows, 0);
         return paragraph(frame, theme, right, lines, 0);
     }
-    let mut lines: Vec<Line<'static>> =
-        alarms.is_empty().then(|| causes::verdict(model)).into_iter().collect();
+
+    let mut lines = Vec::new();
+    if alarms.is_empty() {
+        lines.push(causes::verdict(model));
+    }
     let has_problems = counts.iter().any(|count| count.tone >= Tone::Warn);
     let (listed, left_out) =
         alarm_lines(theme, alarms, inner.width, room.saturating_sub(usize::from(has_problems)));
     lines.extend(listed);
     lines.extend(count_lines(theme, counts, inner.width, room.saturating_sub(lines.len())));
-    lines.extend((lines.len() < room).then(|| health_bar(model, inner.width)));
+    if lines.len() < room {
+        lines.push(health_bar(model, inner.width));
+    }
+
     pane.hint(more_alarms(alarms, left_out)).draw(frame, area);
     paragraph(frame, theme, inner, lines, 0);
 }
 
 /// Returns a bar that shows the shares of failing, under-replicated and healthy partitions. The worse, the higher.
 fn health_bar(model: &Model, width: u16) -> Line<'static> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
-    let (counts, width) = (cluster.counts, usize::from(width));
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let counts = cluster.counts;
+    let width = usize::from(width);
     if counts.partitions == 0 {
         return Line::default();
     }
+
     // Rounding up keeps a single partition among thousands visible.
     let share = |count: usize| (count * width).div_ceil(counts.partitions).min(width);
     let failing = share(counts.under_min.max(counts.offline));
@@ -196,28 +214,27 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
         0 => PartitionCount { number: "0".to_owned(), state: state.to_owned(), tone: Tone::Dim },
         _ => PartitionCount { number: format::count(number as i64), state: format!("{state}{marks}"), tone },
     };
+
     let mut under_min = of(counts.under_min, "below min ISR", " !", Tone::Bad);
     // An unknown number must not be shown as zero.
     if counts.unknown_min > 0 {
         under_min.state += &format!(" ({} unknown)", format::count(counts.unknown_min as i64));
         under_min.tone = under_min.tone.max(Tone::Warn);
     }
+
     let moving = cluster.moving.as_ref().and_then(|seen| seen.value.as_ref().ok()).map(Vec::len);
     let mut reassigned = of(moving.unwrap_or(0), "being reassigned", "", Tone::Note);
     if moving.is_none() {
         "?".clone_into(&mut reassigned.number);
     }
+
     let stranded = usize::try_from(cluster.led_by_silent()).unwrap_or(0);
-    let mut all = vec![
-        of(
-            counts.partitions,
-            if counts.partitions == 1 { "partition" } else { "partitions" },
-            "",
-            Tone::Plain,
-        ),
-        of(counts.offline, "offline", " !", Tone::Bad),
-    ];
-    all.extend((stranded > 0).then(|| of(stranded, "whose leader does not answer", " !", Tone::Bad)));
+    let noun = if counts.partitions == 1 { "partition" } else { "partitions" };
+    let mut all =
+        vec![of(counts.partitions, noun, "", Tone::Plain), of(counts.offline, "offline", " !", Tone::Bad)];
+    if stranded > 0 {
+        all.push(of(stranded, "whose leader does not answer", " !", Tone::Bad));
+    }
     all.extend([
         under_min,
         of(counts.under_replicated, "under-replicated", " !", Tone::Warn),
@@ -230,13 +247,15 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
 /// Returns some columns of a screen's table, and a hint if not all rows fit. In that case, those with problems are
 /// shown.
 fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (DataTable, String) {
-    let (cluster, table) = (model.cluster_state(), screen.table());
+    let cluster = model.cluster_state();
+    let table = screen.table();
     let columns: Vec<_> = columns.iter().filter_map(|(id, rank)| Some((table.column(id)?, *rank))).collect();
     let rows = overview::excerpt(cluster, screen, usize::from(area.height.saturating_sub(1)));
     let hint = match (table.rows)(cluster).len() - rows.len() {
         0 => String::new(),
         more => format!("{} more on page {}", format::count(more as i64), screen as usize + 1),
     };
+
     let is_picked = |row: &RowId| model.picked.is_some() && (table.entity)(cluster, *row) == model.picked;
     // With enough room, columns keep their place when values change.
     let heading = |(column, rank): &(&Column, u8)| {
@@ -250,11 +269,13 @@ fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (Data
 }
 
 fn draw_quorum(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let pane = Pane::new(theme, "Quorum")
         .note(age(model, cluster.quorum.as_ref().filter(|seen| seen.value.is_ok()).map(|seen| seen.as_of)));
     let inner = area.inner(PANE_MARGIN);
     let mut lines = quorum::summary(model, inner.width);
+
     let rest = below(inner, lines.len() as u16);
     if rest.height >= 3 && cluster.known_quorum().is_some() {
         let (table, hint) = excerpt(model, Screen::Quorum, QUORUM_COLUMNS, rest);
@@ -264,6 +285,7 @@ fn draw_quorum(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         lines.extend(quorum::members(model));
         pane.draw(frame, area);
     }
+
     lines.truncate(usize::from(inner.height));
     paragraph(frame, theme, inner, lines, 0);
 }
@@ -296,12 +318,14 @@ fn traffic(cluster: &ClusterState, room: usize) -> String {
 }
 
 fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some(seen) = &cluster.groups else {
         let inner = Pane::new(theme, "Groups").draw(frame, area);
         let text = if model.frozen.is_some() { "not recorded for this moment" } else { "loading" };
         return frame.render_widget(theme.dim(text), inner);
     };
+
     let (groups, silent) = &seen.value;
     let is_complete = cluster.diagnosis.hidden == HiddenLists::default() && silent.is_empty();
     let extent = if is_complete { "" } else { " (incomplete)" };
@@ -311,20 +335,23 @@ fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         .hint(hint)
         .focused(matches!(model.picked, Some(Entity::Group(_))))
         .draw(frame, area);
-    match groups.is_empty() {
-        true => {
-            frame.render_widget(theme.dim(if is_complete { "no groups" } else { "no visible groups" }), inner)
-        }
-        false => table.draw(frame, inner),
+
+    if groups.is_empty() {
+        frame.render_widget(theme.dim(if is_complete { "no groups" } else { "no visible groups" }), inner);
+    } else {
+        table.draw(frame, inner);
     }
 }
 
 fn draw_worst_partitions(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, cluster, list) = (model.theme, model.cluster_state(), model.list());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let list = model.list();
     if !list.rows.is_empty() {
         let title = format!("Worst partitions: {}", format::count(list.rows.len() as i64));
         return list::draw(frame, model, Pane::new(theme, title).note(age(model, None)), area);
     }
+
     let inner = Pane::new(theme, "Worst partitions").remark(list::internal_topics(model)).draw(frame, area);
     let excused = cluster.excused();
     let mut lines = vec![match overview::doubt(cluster) {
@@ -333,12 +360,8 @@ fn draw_worst_partitions(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         None if excused.contains(Data::Replicas) => theme.line("none: all partitions are online", Tone::Good),
         None => theme.line("none: all partitions are online and in sync", Tone::Good),
     }];
-    lines.extend(
-        cluster
-            .gaps()
-            .into_iter()
-            .chain(excused.describe())
-            .flat_map(|gap| wrap(theme.dim(gap), inner.width, 2)),
-    );
+    for gap in cluster.gaps().into_iter().chain(excused.describe()) {
+        lines.extend(wrap(theme.dim(gap), inner.width, 2));
+    }
     paragraph(frame, theme, inner, lines, 0);
 }

@@ -17,30 +17,35 @@ use crate::theme::{Theme, Tone};
 
 /// Draws the lines above the table of replicas.
 pub fn draw_head(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+
     let mut lines = summary(model, area.width);
     if let Some(quorum) = cluster.known_quorum() {
         let mark = quorum.high_watermark.map_or("?".to_owned(), |mark| format::count(mark.0));
         let rate =
             cluster.quorum_marks.rate().map_or(String::new(), |rate| format!(" ({}/s)", format::rate(rate)));
         let leader = quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader);
-        let open = match (leader.and_then(|voter| voter.end), quorum.high_watermark) {
+        let uncommitted = match (leader.and_then(|voter| voter.end), quorum.high_watermark) {
             (Some(end), Some(mark)) => format::count((end - mark).max(0)),
             _ => "?".to_owned(),
         };
         let mark = theme.dim("high watermark ") + theme.plain(mark + &rate);
-        lines.push(mark + theme.dim("  uncommitted ") + theme.plain(open));
+        lines.push(mark + theme.dim("  uncommitted ") + theme.plain(uncommitted));
     }
+
     lines.truncate(usize::from(area.height));
     paragraph(frame, theme, area, lines, 0);
 }
 
 /// Returns the active controller and the number of tolerated failures, wrapped to the width.
 pub fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some(quorum) = cluster.known_quorum() else {
         return without_quorum_data(model).into_iter().flat_map(|line| wrap(line, width, 0)).collect();
     };
+
     let start = cluster.terms.front().and_then(|term| known_time(term.since));
     let since = start.map(|start| format!("  since {}", cluster.zone.moment(start, cluster.now)));
     let mut first = leader(model, quorum, width);
@@ -89,15 +94,21 @@ fn leader_and_epoch(model: &Model, quorum: &Quorum) -> (String, String) {
 pub fn short_forms(model: &Model) -> Vec<String> {
     let cluster = model.cluster_state();
     let is_current = !cluster.is_quorum_lost() && cluster.lost_since().is_none();
-    let Some(quorum) = cluster.known_quorum().filter(|_| is_current) else { return Vec::new() };
+    if !is_current {
+        return Vec::new();
+    }
+
+    let Some(quorum) = cluster.known_quorum() else { return Vec::new() };
     let (leader, epoch) = leader_and_epoch(model, quorum);
     vec![format!("controller {leader}, epoch {epoch}"), format!("controller epoch {epoch}")]
 }
 
 /// Draws the recent controller epochs with their leaders and durations, newest first.
 pub fn draw_terms(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let inner = Pane::new(theme, "Controller epochs").draw(frame, area);
+
     let mut end = Some(cluster.now);
     let mut rows = Vec::new();
     for term in cluster.terms.iter().take(usize::from(inner.height)) {
@@ -124,7 +135,8 @@ pub fn draw_terms(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 
 /// Returns the number of controller failures that the quorum tolerates.
 pub fn margin(model: &Model) -> Line<'static> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some(margin) = explain::margin(cluster) else {
         return theme.line("unknown whether other controllers can take over", Tone::Dim);
     };
@@ -132,6 +144,7 @@ pub fn margin(model: &Model) -> Line<'static> {
     if cluster.is_quorum_lost() && margin.can_fail().is_some() {
         return no_answer(theme);
     }
+
     let verdict = match margin.can_fail() {
         None => theme.span("no majority !", Tone::Bad),
         // One or two voters never tolerate a failure, so that is not an alarm.
@@ -153,7 +166,8 @@ fn no_answer(theme: Theme) -> Line<'static> {
 
 /// Describes a cluster without quorum data.
 fn without_quorum_data(model: &Model) -> Vec<Line<'static>> {
-    let (theme, state) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let state = model.cluster_state();
     let cluster = state.cluster.as_ref().map(|seen| &seen.value);
     match (state.quorum.as_ref().map(|seen| &seen.value), cluster) {
         (_, Some(cluster)) if cluster.mode == Some(Mode::ZooKeeper) => {

@@ -63,9 +63,11 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
 }
 
 fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
-    let (theme, request) = (model.theme, &browser.request);
+    let theme = model.theme;
+    let request = &browser.request;
     let source = model.subject_records().map(|source| source.to_string()).unwrap_or_default();
     let mut pane = Pane::new(theme, format!("Records of {source}"));
+
     let query = request.query.as_ref().map(|query| match &query.plain {
         Some(text) => format!("containing \"{text}\""),
         None => format!("where {}", query.input),
@@ -78,15 +80,19 @@ fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
     for condition in [group, from, uncommitted, raw, query].into_iter().flatten() {
         pane = pane.subtitle(theme.span(format!(" {condition}"), Tone::Note));
     }
-    let note = match browser.is_following() {
-        true if model.frozen.is_some() => theme.span("paused", Tone::Warn),
-        true => theme.span(format!("{} following", theme.symbols().bullet), Tone::Good),
+
+    let is_frozen = model.frozen.is_some();
+    let note = if browser.is_following() && is_frozen {
+        theme.span("paused", Tone::Warn)
+    } else if browser.is_following() {
+        theme.span(format!("{} following", theme.symbols().bullet), Tone::Good)
+    } else if is_frozen {
         // The header shows an earlier moment, but only the current records can be read.
-        false if model.frozen.is_some() => {
-            theme.span(format!("read at {}", model.live.zone.clock(browser.as_of)), Tone::Warn)
-        }
-        false if browser.is_running() => Span::default(),
-        false => age(theme, model.clock, browser.as_of),
+        theme.span(format!("read at {}", model.live.zone.clock(browser.as_of)), Tone::Warn)
+    } else if browser.is_running() {
+        Span::default()
+    } else {
+        age(theme, model.clock, browser.as_of)
     };
     let position = (browser.count() > 0).then(|| format!("{} of {}", browser.position + 1, browser.count()));
     pane.note(note).hint(position.unwrap_or_default())
@@ -97,6 +103,7 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
     let theme = model.theme;
     let Some(found) = browser.found() else { return };
     let mut text = summary(browser, found);
+
     if browser.is_running() && !found.pending.is_empty() {
         let ratio = found.offsets_read as f64 / found.offsets_total.max(1) as f64;
         let label = match found.pending[..] {
@@ -108,6 +115,7 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
             }
             _ => format!("{:.0}% of {}", (ratio * 100.0).floor(), format::count(found.offsets_total)),
         };
+
         let stop = if browser.request.query.is_some() { ", esc stops" } else { "" };
         let line = theme.line(format!("{text}{stop}"), Tone::Plain);
         let widths = [Constraint::Length(line.width() as u16), Constraint::Fill(1)];
@@ -115,6 +123,7 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
         frame.render_widget(line, left);
         return progress(frame, theme, right, ratio, &label);
     }
+
     let is_partial = !found.problems.is_empty();
     let (verdict, tone) = match &browser.latest.state {
         SearchState::Failed(reason) => (format!("failed: {reason}"), Tone::Bad),
@@ -124,14 +133,15 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
         _ if browser.request.query.is_some() => ("all records searched".to_owned(), Tone::Good),
         _ => ("all listed".to_owned(), Tone::Dim),
     };
+
     if !verdict.is_empty() {
         text.push_str(", ");
     }
     let mut line = theme.plain(text) + theme.span(verdict, tone);
-    for (key, page, _) in
-        [("o", "older", found.has_older), ("n", "newer", found.has_newer)].iter().filter(|more| more.2)
-    {
-        line.extend([theme.span(format!("  {key} "), Part::Key), theme.dim(*page)]);
+    for (key, page, exists) in [("o", "older", found.has_older), ("n", "newer", found.has_newer)] {
+        if exists {
+            line.extend([theme.span(format!("  {key} "), Part::Key), theme.dim(page)]);
+        }
     }
     frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
 }
@@ -183,11 +193,13 @@ fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec
 }
 
 fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &RecordPanes) {
-    let (theme, area) = (model.theme, panes.table);
+    let theme = model.theme;
+    let area = panes.table;
     if browser.count() == 0 {
         let (text, tone) = why_empty(browser);
         return paragraph(frame, theme, below(area, 1), wrap(theme.span(text, tone), area.width, 0), 0);
     }
+
     let arrow = if browser.from.is_some() { theme.symbols().up } else { theme.symbols().down };
     let is_single = browser.request.partition.is_some();
     let sorted =
@@ -199,12 +211,17 @@ fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &
         Heading::left("KEY"),
         Heading::left("VALUE").growing(),
     ];
+
     let visible = (browser.top..browser.top + panes.rows()).filter_map(|index| browser.row(index));
     let mut rows: Vec<_> = visible.clone().map(|record| cells(model, record)).collect();
     if is_single {
-        headings.remove(1);
-        rows.iter_mut().for_each(|row| drop(row.remove(1)));
+        const PARTITION_COLUMN: usize = 1;
+        headings.remove(PARTITION_COLUMN);
+        for row in &mut rows {
+            row.remove(PARTITION_COLUMN);
+        }
     }
+
     if let Some((_, committed)) = model.group_position() {
         headings.insert(0, Heading::left("GROUP"));
         let next = browser.record_at(committed);
@@ -217,6 +234,7 @@ fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &
             row.insert(0, state);
         }
     }
+
     let table = DataTable::new(theme, headings, rows).scrolled(browser.top, browser.count());
     table.selected(Some(browser.position)).focused(!model.in_detail).draw(frame, area);
 }

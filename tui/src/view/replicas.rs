@@ -21,7 +21,8 @@ pub fn lines(
     partition: &Partition<'_>,
     width: u16,
 ) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let headings = vec![
         Heading::right("ID"),
         Heading::left("ROLE"),
@@ -34,6 +35,7 @@ pub fn lines(
     ];
     let rows = partition.replicas.iter().map(|id| cells(model, topic_partition, partition, *id)).collect();
     let mut lines = DataTable::new(theme, headings, rows).into_lines(width);
+
     if let Some(age) = cluster.ends_age(topic_partition) {
         lines.push(theme.dim("log ends and rates are") + outdated(theme, Some(age)));
     }
@@ -51,7 +53,8 @@ fn cells(
     partition: &Partition<'_>,
     id: NodeId,
 ) -> Vec<Span<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let is_leader = partition.leader == Some(id);
     let track = cluster.ends.get(topic_partition);
     let end = match track.and_then(|track| track.latest.value.ends.iter().find(|(node, _)| *node == id)) {
@@ -59,8 +62,9 @@ fn cells(
         Some((_, Err(_))) => "?".to_owned(),
         None => "-".to_owned(),
     };
-    let behind = cluster.behind(topic_partition, id).filter(|_| !is_leader);
+    let behind = if is_leader { None } else { cluster.behind(topic_partition, id) };
     let rate = |node: NodeId| track?.samples.get(&node)?.rate();
+
     vec![
         theme.plain(id.to_string()),
         if is_leader { theme.span("leader", Tone::Leader) } else { theme.plain("follower") },
@@ -97,7 +101,8 @@ fn catch_up(behind: Option<i64>, own: Option<f64>, leader: Option<f64>) -> Strin
 
 /// Leader epochs of a partition, newest first.
 pub fn epochs(model: &Model, partition: &TopicPartition, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let epochs = match cluster.epochs.get(partition).map(|history| &history.value.epochs) {
         None => return vec![theme.line("not loaded yet: press h", Tone::Dim)],
         Some(Err(gap)) => return wrap(theme.dim(format!("unknown: {gap}")), width, 0),
@@ -106,6 +111,7 @@ pub fn epochs(model: &Model, partition: &TopicPartition, width: u16) -> Vec<Line
         }
         Some(Ok(epochs)) => epochs,
     };
+
     let headings = vec![
         Heading::right("EPOCH"),
         Heading::right("LEADER"),

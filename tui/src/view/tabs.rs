@@ -65,6 +65,7 @@ fn path(model: &Model, room: usize) -> String {
         };
         words.push(word);
     }
+
     let gaps = 3 * (words.len() - 1);
     let needed: usize = words.iter().map(|word| columns_of(word)).sum();
     if needed + gaps > room {

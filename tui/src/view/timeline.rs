@@ -27,7 +27,8 @@ const FULL: u64 = 8;
 
 /// Draws the pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let (theme, symbols) = (model.theme, model.theme.symbols());
+    let theme = model.theme;
+    let symbols = theme.symbols();
     let scale = Scale::of(model, layout::lane_columns(area));
     let step = format::span(scale.span / scale.columns as u32);
     let span = format::span(scale.span);
@@ -36,6 +37,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let inner = Pane::new(theme, "Timeline")
         .subtitle(theme.dim(format!("  last {span}, {step} per column")))
         .draw(frame, area);
+
     let column = |at: usize| Rect { x: inner.x + LANE_NAME_WIDTH + at as u16, width: 1, ..inner };
     let cursor = model.playback.moment.and_then(|moment| scale.column(moment.at));
     for (((name, kinds), counts), row) in LANES.iter().zip(count(model, &scale)).zip(inner.rows()) {
@@ -43,6 +45,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         let tone = if total == 0 { Tone::Dim } else { events::tone(kinds[0]) };
         frame.render_widget(theme.dim(*name), row);
         frame.render_widget(theme.span(format::count(total.into()), tone).into_right_aligned_line(), row);
+
         let bars = Sparkline::default()
             .data(counts.iter().map(|count| bar_height(*count)))
             .max(FULL)
@@ -50,15 +53,15 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
             .absent_value_symbol(symbols.baseline)
             .absent_value_style(theme.part(Part::Rule).not_bold())
             .style(theme.tone(tone));
-        frame.render_widget(
-            bars,
-            Rect { x: column(0).x, width: scale.columns as u16, ..row }.intersection(row),
-        );
+        let lane = Rect { x: column(0).x, width: scale.columns as u16, ..row };
+        frame.render_widget(bars, lane.intersection(row));
+
         if let Some(at) = cursor {
             let mark = if counts[at] == 0 { symbols.moment } else { symbols.bullet };
             frame.render_widget(theme.span(mark, Part::Past), column(at).intersection(row));
         }
     }
+
     for at in model.playback.bookmarks.iter().filter_map(|at| scale.column(*at)) {
         frame.render_widget(theme.span("b", Part::Key), Rect { y: inner.bottom(), height: 1, ..column(at) });
     }

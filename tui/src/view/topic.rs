@@ -46,31 +46,30 @@ const READERS_CURRENT: Duration = Duration::from_secs(90);
 
 /// Draws the details of a topic.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let is_page = matches!(model.page(), Page::Detail(_));
     let head = Pane::new(theme, shorten_middle(name, area.width.saturating_sub(6), theme.symbols().cut));
     let Some(topic) = cluster.topic(name) else {
         let inner = head.draw(frame, area);
-        return paragraph(
-            frame,
-            theme,
-            inner,
-            vec![theme.line("does not exist, or is not loaded yet", Tone::Dim)],
-            0,
-        );
+        let lines = vec![theme.line("does not exist, or is not loaded yet", Tone::Dim)];
+        return paragraph(frame, theme, inner, lines, 0);
     };
+
     let measured = cluster.unrecorded.throughput(name, cluster.now);
     let head = head.note(measured.map(|found| age(theme, cluster.now, found.as_of)).unwrap_or_default());
     let facts = wrap(facts(model, topic), area.inner(PANE_MARGIN).width, 0);
-    let charts = match area.height {
+    let chart_rows = match area.height {
         ..15 => 3,
         15..28 => 5,
         _ => 10,
     };
-    let rows = [Constraint::Length(facts.len() as u16 + 2), Constraint::Length(charts), Constraint::Fill(1)];
+    let rows =
+        [Constraint::Length(facts.len() as u16 + 2), Constraint::Length(chart_rows), Constraint::Fill(1)];
     let [top, middle, bottom] = Layout::vertical(rows).areas(area);
     let inner = head.draw(frame, top);
     paragraph(frame, theme, inner, facts, 0);
+
     let halves = Layout::horizontal([Constraint::Fill(1); 2]);
     let [left, right] = halves.areas(middle);
     rate_pane(frame, model, name, WriteUnit::Records, left);
@@ -81,6 +80,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     let is_wide = is_page && area.width >= TWO_COLUMNS;
     let [left, right] = if is_wide { halves.areas(bottom) } else { [bottom, Rect::ZERO] };
     let width = left.inner(PANE_MARGIN).width;
+
     let mut lines = readers(model, name, width);
     if is_wide {
         let inner =
@@ -96,6 +96,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     }
     lines.push(section(theme, "Events of this topic", width));
     add_newest_events(model, &Scope::Topic(Arc::clone(name)), width, &mut lines);
+
     let polled = cluster.unrecorded.readers.as_ref();
     let readers_age = polled.map(|(as_of, _)| age_after(theme, cluster.now, *as_of, READERS_CURRENT));
     let pane = Pane::new(theme, "Groups that read it").note(readers_age.unwrap_or_default());
@@ -104,7 +105,10 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
 }
 
 fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
-    let (theme, cluster, name) = (model.theme, model.cluster_state(), &topic.columns.name);
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let name = &topic.columns.name;
+
     let summary = cluster.topic_summary(name);
     let health = summary.as_ref().map_or(Health::Well, |summary| summary.worst());
     let replicas = cluster.replication_factor(&topic.columns, PartitionId(0));
@@ -114,14 +118,17 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
         Some(Err(_)) => "unknown".to_owned(),
         None => absent(model).to_owned(),
     };
+
+    let id = if model.size.0 >= TWO_COLUMNS { topic.columns.id } else { None };
     let facts = [
         ("partitions", Some(format::count(topic.columns.len() as i64))),
         ("replicas", replicas.map(|count| count.to_string())),
         ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
         ("records", Some(records)),
         ("leader size", measured.and_then(|found| found.latest.size).map(format::bytes)),
-        ("id", topic.columns.id.filter(|_| model.size.0 >= TWO_COLUMNS).map(|id| id.to_string())),
+        ("id", id.map(|id| id.to_string())),
     ];
+
     let mut line = Line::from(theme.span(health.label(), partitions::tone(health)));
     for (label, value) in facts.into_iter().filter_map(|(label, value)| Some((label, value?))) {
         line.extend([
@@ -134,12 +141,14 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
 
 /// Draws the current rate and its history, or the reason why they are unknown.
 fn rate_pane(frame: &mut Frame<'_>, model: &Model, topic: &str, unit: WriteUnit, area: Rect) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let (title, format): (&str, fn(f64) -> String) = match unit {
         WriteUnit::Records => ("Records/s", format::per_second),
         WriteUnit::Bytes => ("Bytes/s", |rate| format::bytes(rate as u64)),
     };
     let pane = Pane::new(theme, title);
+
     let measured = cluster.unrecorded.throughput(topic, cluster.now).map(|found| (found, found.rate(unit)));
     let why = match measured {
         Some((found, Ok(rate))) => {
@@ -157,18 +166,22 @@ fn rate_pane(frame: &mut Frame<'_>, model: &Model, topic: &str, unit: WriteUnit,
         Some((_, Err(reason))) => theme.span(reason.to_string(), Tone::Warn),
         None => theme.dim(absent(model)),
     };
+
     let inner = pane.draw(frame, area);
     paragraph(frame, theme, inner, wrap(why, inner.width, 0), 0);
 }
 
 fn readers(model: &Model, topic: &str, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some((_, readers)) = &cluster.unrecorded.readers else {
         return vec![theme.line(absent(model), Tone::Dim)];
     };
+
     let all = cluster.unrecorded.readers_of(topic);
     let gap = readers.gap.as_ref().map(|gap| format!("groups may be missing: {gap}"));
     let gap = gap.or_else(|| cluster.diagnosis.hidden.groups.as_deref().map(str::to_owned));
+
     let mut lines = Vec::new();
     if !all.is_empty() {
         let headings = vec![
@@ -182,6 +195,7 @@ fn readers(model: &Model, topic: &str, width: u16) -> Vec<Line<'static>> {
     } else if gap.is_none() {
         lines.push(theme.line("none", Tone::Dim));
     }
+
     if all.len() > READERS_MAX {
         let advice = format!("see `kr topic groups {}`", kr_text::shell::operand(topic));
         let advice = crate::cli_equivalent::in_advice(model, &advice);
@@ -217,12 +231,17 @@ fn group_row(model: &Model, topic: &str, id: &str) -> Vec<Span<'static>> {
 
 /// Returns the configs that are set on a topic, and optionally the inherited ones.
 fn configs(model: &Model, topic: &str, width: u16, with_inherited: bool) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let unknown = |reason: &UnknownReason| wrap(theme.span(reason.to_string(), Tone::Warn), width, 0);
-    let table = |configs: Vec<EffectiveConfig>| match configs.is_empty() {
-        true => vec![theme.line("none", Tone::Dim)],
-        false => config_table(theme, configs.iter()).into_lines(width),
+    let table = |configs: Vec<EffectiveConfig>| {
+        if configs.is_empty() {
+            vec![theme.line("none", Tone::Dim)]
+        } else {
+            config_table(theme, configs.iter()).into_lines(width)
+        }
     };
+
     let (mut lines, inherited) = match (cluster.unrecorded.configs_of(topic), cluster.configs.get(topic)) {
         (Some((_, Err(reason))), _) => return unknown(reason),
         (Some((as_of, Ok(all))), _) => {
@@ -244,6 +263,7 @@ fn configs(model: &Model, topic: &str, width: u16, with_inherited: bool) -> Vec<
         },
         (None, None) => return vec![theme.line(absent(model), Tone::Dim)],
     };
+
     if with_inherited {
         lines.push(section(theme, "Inherited configs", width));
         lines.extend(inherited.map_or_else(|| vec![theme.line(absent(model), Tone::Dim)], table));

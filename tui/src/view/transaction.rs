@@ -18,7 +18,8 @@ const PARTITIONS_MAX: usize = 500;
 
 /// Returns the lines of a transaction, wrapped to the width.
 pub fn lines(model: &Model, key: &TransactionKey, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
+    let theme = model.theme;
+    let cluster = model.cluster_state();
     let Some(transaction) = Transaction::find(cluster, key) else {
         let why = match key {
             TransactionKey::Id(_) => {
@@ -28,6 +29,7 @@ pub fn lines(model: &Model, key: &TransactionKey, width: u16) -> Vec<Line<'stati
         };
         return wrap(theme.dim(why), width, 0);
     };
+
     let Transaction { blocking, listing, description, .. } = transaction;
     let started = description.and_then(|found| found.started_ms).zip(transaction.open_for());
     let since = |(started, open)| {
@@ -46,6 +48,7 @@ pub fn lines(model: &Model, key: &TransactionKey, width: u16) -> Vec<Line<'stati
     let facts = facts.into_iter().filter_map(|(label, value)| Some((label, theme.plain(value?))));
     let state = ("state", theme.span(transaction.state(), transaction.tone()));
     let mut lines = labelled(theme, [state].into_iter().chain(facts).collect(), width);
+
     match (blocking, description) {
         (Some(found), _) => lines.extend(finding(model, found, width)),
         (None, Some(found)) if is_open_transaction(&found.state) => {
@@ -57,8 +60,10 @@ pub fn lines(model: &Model, key: &TransactionKey, width: u16) -> Vec<Line<'stati
 }
 
 fn finding(model: &Model, found: &BlockingTransaction, width: u16) -> Vec<Line<'static>> {
-    let (theme, next) = (model.theme, crate::cli_equivalent::in_advice(model, &found.next()));
+    let theme = model.theme;
+    let next = crate::cli_equivalent::in_advice(model, &found.next());
     let next = if found.is_hanging() { format!("press ! or {next}") } else { next };
+
     let mut lines = vec![section(theme, format!("Why? ({})", found.confidence().name()), width)];
     lines.extend(wrap(theme.plain(found.describe()), width, 0));
     lines.extend(wrap(theme.span("so   ", Part::Key) + theme.span(found.effect(), Tone::Note), width, 5));

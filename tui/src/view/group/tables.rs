@@ -93,10 +93,12 @@ impl<'a> GroupTables<'a> {
     }
 
     fn partition(&self, partition: &PartitionReport) -> Vec<Span<'static>> {
-        let (theme, as_of) = (self.theme, self.track.latest.as_of);
+        let theme = self.theme;
+        let as_of = self.track.latest.as_of;
         let number = |number: Option<i64>, missing| {
             number.map_or_else(|| theme.dim(missing), |number| theme.plain(format::count(number)))
         };
+
         let owner =
             partition.owners.first().and_then(|owner| Some((owner, self.members().get(owner.member)?)));
         let [name, host, owned] = match owner {
@@ -118,6 +120,7 @@ impl<'a> GroupTables<'a> {
             }
             None => ["none", "-", "-"].map(|text| theme.dim(text)),
         };
+
         let offset = offset_of(self.track, &partition.topic_partition);
         let behind = match partition.unread_since {
             Some(since) if lag::time_lag(since, as_of).is_some() => theme.plain(lasting(since, as_of)),
@@ -138,16 +141,18 @@ impl<'a> GroupTables<'a> {
 
     /// Returns rows of members. Those that cause a problem come first.
     fn member_rows(&self, rows: Range<usize>) -> DataTable {
-        let (theme, group_epoch) = (self.theme, self.track.latest.value.epoch);
+        let theme = self.theme;
+        let group_epoch = self.track.latest.value.epoch;
         let mut order: Vec<(usize, &GroupMember)> = self.members().iter().enumerate().collect();
         order.sort_by_key(|(_, member)| !self.at_fault.contains(&*member.id));
+
         let mut lags: BTreeMap<usize, Vec<Option<i64>>> = BTreeMap::new();
         for partition in self.partitions.iter() {
-            partition
-                .owners
-                .iter()
-                .for_each(|owner| lags.entry(owner.member).or_default().push(partition.lag));
+            for owner in &partition.owners {
+                lags.entry(owner.member).or_default().push(partition.lag);
+            }
         }
+
         let row = |(index, member): &(usize, &GroupMember)| {
             let lag: TotalLag = lags.get(index).into_iter().flatten().copied().collect();
             let partitions = match member.target.as_ref().filter(|target| **target != member.assigned) {
@@ -163,17 +168,15 @@ impl<'a> GroupTables<'a> {
                 theme.dim(&*member.host),
                 partitions,
                 theme.plain(lag.exact().map_or_else(|| lag.to_string(), format::count)),
-                theme.dim(&*member.id),
             ];
             if group_epoch.is_some() {
                 let tone = if member.epoch < group_epoch { Tone::Warn } else { Tone::Plain };
-                cells.insert(
-                    4,
-                    theme.span(member.epoch.map_or("-".to_owned(), |epoch| epoch.to_string()), tone),
-                );
+                cells.push(theme.span(member.epoch.map_or("-".to_owned(), |epoch| epoch.to_string()), tone));
             }
+            cells.push(theme.dim(&*member.id));
             cells
         };
+
         let mut headings = vec![
             Heading::left("MEMBER").names(),
             Heading::left("HOST").rank(2),

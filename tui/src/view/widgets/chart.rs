@@ -33,12 +33,14 @@ pub fn trend_chart(
     if points.len() < 2 {
         return frame.render_widget(theme.dim("collecting data"), area);
     }
+
     let start = points.iter().map(|(seconds, _)| *seconds).fold(-PERIOD_MIN_S, f64::min);
     let highest = points.iter().map(|(_, value)| *value).fold(1.0, f64::max);
     let ago = format::span(Duration::from_secs(-start as u64));
     let axis = Axis::default().style(theme.part(Part::Rule));
     let time = axis.clone().bounds([start, 0.0]).labels([theme.dim(format!("{ago} ago")), theme.dim("now")]);
     let values = axis.bounds([0.0, highest]).labels([0.0, highest].map(|value| theme.dim(label(value))));
+
     let is_ascii = theme.glyphs == Glyphs::Ascii;
     let line = Dataset::default()
         .data(points)
@@ -49,6 +51,7 @@ pub fn trend_chart(
         .x_axis(time.labels_alignment(Alignment::Right))
         .y_axis(values.labels_alignment(Alignment::Right));
     frame.render_widget(chart, area);
+
     if is_ascii {
         // The characters of the axes cannot be configured.
         for position in area.intersection(frame.area()).positions() {

@@ -70,7 +70,8 @@ impl Pane {
 
     /// Draws the pane. Returns the area for its content.
     pub fn draw(self, frame: &mut Frame<'_>, area: Rect) -> Rect {
-        let (theme, symbols) = (self.theme, self.theme.symbols());
+        let theme = self.theme;
+        let symbols = theme.symbols();
         let border = theme.part(if self.is_focused { Part::Focus } else { Part::Rule });
         // A label has a blank on both sides, and keeps its distance from the corners.
         let label = |line: Line<'static>, room: u16| {
@@ -83,6 +84,7 @@ impl Pane {
             spans.extend([" ".into(), line]);
             Line::from(spans).style(Style::reset())
         };
+
         let mut block = Block::bordered().border_set(symbols.border).border_style(border);
         let mut room = area.width.saturating_sub(6);
         let remark_width = self.remark.width();
@@ -93,6 +95,7 @@ impl Pane {
         if !self.hint.is_empty() && has_room {
             block = block.title_bottom(label(theme.dim(self.hint).into(), room).right_aligned());
         }
+
         if self.note.width() > 0 {
             let note = label(self.note, room.saturating_sub(self.title.width().min(6) as u16 + 4));
             room = room.saturating_sub(note.width() as u16);
@@ -100,6 +103,7 @@ impl Pane {
         } else if !self.tip.is_empty() && self.title.width() + self.tip.len() + 4 <= usize::from(room) {
             block = block.title_top(label(theme.dim(self.tip).into(), room).right_aligned());
         }
+
         frame.render_widget(block.title_top(label(self.title, room)), area);
         area.inner(PANE_MARGIN)
     }
@@ -123,7 +127,8 @@ pub fn window(
 
 /// Draws lines starting at index `top`, or the last ones if there are fewer.
 pub fn paragraph(frame: &mut Frame<'_>, theme: Theme, area: Rect, lines: Vec<Line<'static>>, top: usize) {
-    let (height, total) = (usize::from(area.height), lines.len());
+    let height = usize::from(area.height);
+    let total = lines.len();
     let top = top.min(total.saturating_sub(height));
     let visible = lines.into_iter().skip(top).take(height);
     let visible: Vec<Line<'_>> = visible.map(|line| fit(line, area.width, theme.symbols().cut)).collect();
@@ -145,7 +150,8 @@ pub fn menu(frame: &mut Frame<'_>, theme: Theme, area: Rect, lines: Vec<Line<'st
 
 /// Returns a prompt and typed text with a caret. If the text is too long, its end is shown.
 pub fn input_line(theme: Theme, prompt: &str, input: &str, width: u16) -> Line<'static> {
-    let (prompt, input) = (theme.span(prompt, Part::Key), theme.plain(input));
+    let prompt = theme.span(prompt, Part::Key);
+    let input = theme.plain(input);
     let input = theme.plain(tail(&input.content, width.saturating_sub(prompt.width() as u16 + 1)));
     prompt + input + theme.span(theme.symbols().caret, Part::Key)
 }

@@ -149,13 +149,15 @@ impl DataTable {
         if area.is_empty() {
             return;
         }
-        let (theme, top, total) = (self.theme, self.top, self.total);
+
+        let Self { theme, top, total, .. } = self;
         let visible = self.rows.len().min(usize::from(area.height) - 1);
         let selected = self.selected.and_then(|at| at.checked_sub(top)).filter(|at| *at < visible);
         let highlight = theme.part(if self.is_focused { Part::Cursor } else { Part::CursorAway });
         if let Some(at) = selected {
             self.rows[at].iter_mut().for_each(|cell| cell.style = theme.in_selected_row(cell.style));
         }
+
         let widths = self.widths(area.width);
         let spare_per_column = (area.width - total_width(&widths)) / widths.len().max(1) as u16;
         let mut rows = self.cells(&widths).map(Row::new);
@@ -167,6 +169,7 @@ impl DataTable {
             .column_spacing((GAP + spare_per_column).min(GAP_MAX))
             .highlight_symbol(theme.symbols().cursor)
             .highlight_spacing(HighlightSpacing::Always);
+
         let with_padding = area.outer(Margin::new(1, 0)).intersection(frame.area());
         frame.render_stateful_widget(table, with_padding, &mut TableState::new().with_selected(selected));
         scrollbar(frame, theme, below(area, 1), top, total);
@@ -176,7 +179,8 @@ impl DataTable {
     pub fn into_lines(self, width: u16) -> Vec<Line<'static>> {
         let widths = self.widths(width);
         let join = |cells: Vec<Line<'static>>| {
-            let (mut line, mut blanks) = (Line::default(), 0);
+            let mut line = Line::default();
+            let mut blanks = 0;
             for (cell, (_, width)) in cells.into_iter().zip(&widths) {
                 let padding = usize::from(*width).saturating_sub(cell.width());
                 let before = if cell.alignment.is_some() { padding } else { 0 };
@@ -221,6 +225,7 @@ impl DataTable {
             (index, content(index).min(most).max(heading.min_width))
         };
         let mut columns: Widths = headings.iter().enumerate().map(wanted).collect();
+
         drop_ranked(headings, &mut columns, room);
         if total_width(&columns) > room {
             for (index, width) in columns.iter_mut().filter(|(index, _)| headings[*index].has_states) {
@@ -230,6 +235,7 @@ impl DataTable {
                 *width = (current.unwrap_or(0) as u16).max(headings[*index].min_width).min(*width);
             }
         }
+
         // Take what is missing from the widest text. Numbers are dropped rather than shortened.
         while total_width(&columns) > room {
             let texts = columns.iter_mut().filter(|(index, _)| !headings[*index].is_right);
@@ -239,6 +245,7 @@ impl DataTable {
                 None => _ = columns.pop(),
             }
         }
+
         let mut spare = room - total_width(&columns);
         for (index, width) in &mut columns {
             if headings[*index].is_growing || headings[*index].has_names {
