@@ -165,7 +165,8 @@ pub struct ConfirmArgs {
 
 /// Returns the subcommands on the command line, such as `topic list`, and the arguments of the last one.
 pub(crate) fn innermost(matches: &ArgMatches) -> (String, &ArgMatches) {
-    let (mut words, mut leaf) = (Vec::new(), matches);
+    let mut words = Vec::new();
+    let mut leaf = matches;
     while let Some((word, inner)) = leaf.subcommand() {
         words.push(word);
         leaf = inner;

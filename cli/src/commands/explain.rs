@@ -65,7 +65,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     forget_expected_denials(&client, context);
 
     let subjects = args.name.as_deref().map(|name| subjects(&facts, name));
-    let unknown = args.name.as_deref().filter(|_| subjects.as_ref().is_some_and(Vec::is_empty));
+    let matches_nothing = subjects.as_ref().is_some_and(Vec::is_empty);
+    let unknown = if matches_nothing { args.name.as_deref() } else { None };
     // A group is not listed while it has no coordinator.
     facts.unread_groups.extend(unknown.map(Into::into));
     let subjects = unknown.map(|name| vec![Subject::Group(name.into())]).or(subjects);
@@ -97,8 +98,10 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         context.show(&Report { failures, ..Report::of(causes.iter().map(CauseRow::from).collect()) })?;
     hint_at_expected_denials(&gaps.denied(), context);
     excused.describe().iter().for_each(|sentence| context.note(sentence));
-    for subject in subjects.iter().flatten().filter(|_| unknown.is_none()) {
-        context.note(&format!("details: `{}`", details(subject)));
+    if unknown.is_none() {
+        for subject in subjects.iter().flatten() {
+            context.note(&format!("details: `{}`", details(subject)));
+        }
     }
     Ok(if causes.iter().any(Cause::is_alarm) { Exit::CONDITION } else { exit })
 }

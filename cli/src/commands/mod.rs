@@ -447,18 +447,20 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
                 _ => false,
             };
             let is_watched = context.watched.is_some() || context.known_options.is_some();
-            let time_limit = context.global.timeout.filter(|_| !waits && !is_watched);
+            let time_limit = if waits || is_watched { None } else { context.global.timeout };
             context.deadline = time_limit.map(Deadline::after).unwrap_or_default();
             run_until_interrupted(command, context).await
         }
     };
+
     context.end_command(outcome.as_ref().err());
     outcome
 }
 
 /// Runs a command until it ends or is interrupted.
 async fn run_until_interrupted(command: Command, context: &mut Context) -> Result<Exit, CliError> {
-    let (deadline, time_limit) = (context.deadline.clone(), context.global.timeout.unwrap_or_default());
+    let deadline = context.deadline.clone();
+    let time_limit = context.global.timeout.unwrap_or_default();
     let broken_off = tokio::select! {
         outcome = run_to_the_end(command, context) => return outcome,
         () = crate::process::signals::interrupted() => CliError::new(Kind::Interrupted, "interrupted"),

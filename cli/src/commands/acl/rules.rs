@@ -117,13 +117,13 @@ impl RuleArgs {
     ///
     /// Returns a usage error if something is missing or an operation does not apply to a resource.
     pub fn acls(&self) -> Result<Vec<Acl>, CliError> {
-        let principals: Vec<(Permission, String)> =
-            (self.allow.iter().map(|p| (Permission::Allow, principal(p))))
-                .chain(self.deny.iter().map(|p| (Permission::Deny, principal(p))))
-                .collect();
+        let allowed = self.allow.iter().map(|name| (Permission::Allow, principal(name)));
+        let denied = self.deny.iter().map(|name| (Permission::Deny, principal(name)));
+        let principals: Vec<(Permission, String)> = allowed.chain(denied).collect();
         if principals.is_empty() {
             return Err(CliError::usage("specify a principal").hint("use --allow or --deny"));
         }
+
         let hosts = if self.hosts.is_empty() { vec!["*".to_owned()] } else { self.hosts.clone() };
         let mut acls = Vec::new();
         for (resource_type, resource_name, operation) in self.subjects()? {
@@ -145,6 +145,7 @@ impl RuleArgs {
                 }));
             }
         }
+
         acls.sort();
         acls.dedup();
         Ok(acls)
@@ -158,24 +159,29 @@ impl RuleArgs {
                 CliError::usage("specify an operation").hint("use --op, or a role: --producer or --consumer")
             );
         }
-        if self.roles.idempotent && !self.resources.cluster {
+
+        let is_cluster_implied = self.roles.idempotent && !self.resources.cluster;
+        if is_cluster_implied {
             resources.push((ResourceType::Cluster, CLUSTER_NAME));
         }
         if resources.is_empty() {
             return Err(CliError::usage("specify a resource")
                 .hint("use --topic, --group, --cluster, --transactional-id, --token or --user"));
         }
+
         let needed = self.roles.operations();
         let mut subjects = Vec::new();
         for (kind, name) in resources {
             let by_role = needed.iter().filter(|(resource_type, _)| *resource_type == kind);
             let mut operations: Vec<AclOperation> = by_role.map(|(_, operation)| *operation).collect();
-            if !(self.roles.idempotent && kind == ResourceType::Cluster && !self.resources.cluster) {
+            let is_implied = is_cluster_implied && kind == ResourceType::Cluster;
+            if !is_implied {
                 for operation in &self.operations {
                     check(kind, *operation)?;
                 }
                 operations.extend(&self.operations);
             }
+
             if operations.is_empty() {
                 return Err(CliError::usage(format!("the role needs no access to a {kind}"))
                     .hint("use --op to allow single operations"));

@@ -86,7 +86,8 @@ struct ApplyRow {
 
 impl From<&Change> for ApplyRow {
     fn from(change: &Change) -> Self {
-        let (object, Difference { action, key, before, after }) = (change.object(), change.difference());
+        let object = change.object();
+        let Difference { action, key, before, after } = change.difference();
         Self {
             action: action.name(),
             section: object.section().name(),
@@ -144,18 +145,22 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         Some(path) => from_plan(plan_file::read(path, context)?, context).await?,
         None => from_files(args, context).await?,
     };
+
     let client = context.client().await?;
-    let (mut all, mut steps) = (Vec::new(), Intent::default());
+    let mut all_batches = Vec::new();
+    let mut steps = Intent::default();
     if planned.failures.is_empty() {
-        all = batches(&client, &planned.changes).await?;
+        all_batches = batches(&client, &planned.changes).await?;
         let passwords = passive_passwords(&mut planned, context);
         let password = |user: &str| match passwords.get(user) {
             Some(password) => Password::Known(password.clone()),
             None => Password::Deferred(planned.password_sources[user].clone()),
         };
-        steps = intent::of(&client, &all, planned.throttle, &password, context).await?;
-        planned.impossible.extend(results(&all, &mut validate(&client, &steps.changes).await?).1);
+        steps = intent::of(&client, &all_batches, planned.throttle, &password, context).await?;
+        let (_, rejected) = results(&all_batches, &mut validate(&client, &steps.changes).await?);
+        planned.impossible.extend(rejected);
     }
+
     planned.failures.extend(located(std::mem::take(&mut planned.impossible), &planned.loaded));
     if !planned.failures.is_empty() {
         let report =
@@ -164,6 +169,7 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         context.note("nothing was changed");
         return exit;
     }
+
     warn_each(context, planned.changes.iter().filter_map(mistakes::unlikely_name).collect::<BTreeSet<_>>());
     let intent = Intent {
         kept_rights: planned.kept_rights.clone(),
@@ -174,11 +180,13 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     let reviewed = change::review(context, intent).await?;
     // A missing right should stop the plan before its first step.
     client.check_operations(&reviewed.review().operations).await?;
-    let exit = carry_out(args, &planned, &reviewed, &all, context).await?;
+
+    let exit = carry_out(args, &planned, &reviewed, &all_batches, context).await?;
     if let Some(path) = &args.plan_out {
         let cluster_id = cluster_identity(&client, &context.environment);
         let mut saved = SavedPlan::of(&client, cluster_id, planned.changes).await?;
-        (saved.passwords, saved.throttle) = (planned.password_sources, planned.throttle);
+        saved.passwords = planned.password_sources;
+        saved.throttle = planned.throttle;
         saved.consequences = reviewed.review().consequences();
         plan_file::write(path, &saved, context)?;
     }
@@ -258,7 +266,8 @@ async fn carry_out(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let change = ChangeArgs { dry_run: args.change.dry_run || args.plan_out.is_some(), ..args.change };
-    let (mut report, mut has_moved) = (Report::default(), false);
+    let mut report = Report::default();
+    let mut has_moved = false;
     let sent = change::send(context, reviewed, &change, &mut report, |report, sent| {
         let (made, failures) = results(batches, sent);
         has_moved = made.iter().any(|change| change.stage() == Stage::Replicas);
@@ -266,9 +275,11 @@ async fn carry_out(
         report.failures = located(failures, &planned.loaded);
     })
     .await?;
+
     if has_moved && !change.dry_run && planned.throttle.is_none() {
         context.note("follow the copying of replicas with `kr reassign status`");
     }
+
     let unsent: usize = batches[sent.steps..].iter().map(|batch| batch.changes.len()).sum();
     if unsent > 0 {
         context.warn(&format!("warning: did not send {} after the failure", counted(unsent, "later change")));

@@ -50,7 +50,8 @@ published!(DemotionRow, "broker demote");
 
 /// Runs `kr broker demote`.
 pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (client, brokers) = (context.client_to_change().await?, BrokerSet::ids(&args.brokers));
+    let client = context.client_to_change().await?;
+    let brokers = BrokerSet::ids(&args.brokers);
     let topics = client.list_topics().await?;
     let has_replicas =
         |id| topics.iter().flat_map(|topic| &topic.partitions).any(|at| at.replicas.contains(id));
@@ -60,6 +61,7 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
         return Err(CliError::failed(format!("there is no broker {id}"))
             .hint("list the brokers with `kr broker list`"));
     }
+
     let Report { items: planned, mut failures, .. } =
         demote(&topics, &client.reassignments_of(&topics).await, &brokers);
     failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
@@ -70,8 +72,9 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
         targets: Some(planned.iter().map(|(one, _)| one.partition.to_string()).collect()),
         ..Intent::default()
     };
-    let (reviewed, mut report) =
-        (change::review(context, intent).await?, Report { failures, ..Report::default() });
+    let reviewed = change::review(context, intent).await?;
+
+    let mut report = Report { failures, ..Report::default() };
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         let needless = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
         let is_made = |target| sent.is_made(&target) || needless.contains(&target);

@@ -95,10 +95,13 @@ async fn brokers(
     }
     reassignments.set_targets(&mut topics);
     let loads = loads(&topics);
+
     let active = cluster.brokers.iter().filter(|broker| broker.is_fenced != Some(true));
     let ids: Vec<_> = active.map(|broker| broker.id).collect();
     let mut directories = client.describe_log_dirs(&ids, None).await;
-    let (mut rows, mut racks) = (Vec::new(), Vec::new());
+
+    let mut rows = Vec::new();
+    let mut racks = Vec::new();
     for broker in &cluster.brokers {
         let load = loads.get(&broker.id).copied().unwrap_or_default();
         let bytes = match directories.remove(&broker.id) {
@@ -117,6 +120,7 @@ async fn brokers(
             }
             None => None,
         };
+
         racks.push(broker.rack.clone());
         rows.push(BrokerBalanceRow {
             name: Some(broker.id.to_string()),

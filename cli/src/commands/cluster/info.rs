@@ -67,6 +67,7 @@ impl Item for Info {
                 ("Topics", info.topics.to_string()),
                 ("Partitions", info.partitions.to_string()),
             ]);
+
             let table = Table::of_items(
                 &info.features,
                 &[
@@ -98,6 +99,7 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let cluster = client.describe_cluster().await?;
     let topics = client.list_topics().await?;
+
     // In KRaft mode, brokers return a random broker as the controller. Only the quorum knows its leader.
     let mut failures = Vec::new();
     let wait = client.patience(CONTROLLER_WAIT);
@@ -112,6 +114,7 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
             None
         }
     };
+
     let knows_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
     let fenced = cluster.brokers.iter().filter(|broker| broker.is_fenced == Some(true)).count();
     let profile = client.profile().await;

@@ -67,12 +67,13 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
 fn check_registration(nodes: &Nodes, id: NodeId) -> Result<Option<bool>, CliError> {
     let node: Option<&Node> = nodes.nodes.iter().find(|node| node.id == id);
     let has_stopped = nodes.quorum.as_ref().is_some_and(|quorum| quorum.is_stopped_observer(id));
-    if let Some(part) = node.and_then(|node| node.quorum).filter(|_| !has_stopped) {
+    if !has_stopped && let Some(part) = node.and_then(|node| node.quorum) {
         let message =
             format!("did not unregister controller {id}: it is part of the quorum ({})", part.name());
         return Err(CliError::new(Kind::Refused, message)
             .hint("stop it first; remove a voter with `kr quorum remove`"));
     }
+
     let registered = node.and_then(|node| node.is_registered_controller);
     if registered == Some(false) {
         return Err(CliError::failed(format!("controller {id} is not registered"))

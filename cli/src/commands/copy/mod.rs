@@ -199,8 +199,8 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
 
 /// Rejects a command line without a target, and options that would have no effect.
 fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
-    let (has_source, has_target) =
-        (args.from.is_some() || args.from_archive.is_some(), args.to.is_some() || args.to_archive.is_some());
+    let has_source = args.from.is_some() || args.from_archive.is_some();
+    let has_target = args.to.is_some() || args.to_archive.is_some();
     if !has_source && !has_target && args.name.is_none() {
         return Err(CliError::usage(
             "specify a target with --to, --to-archive or --as, or a source with --from",
@@ -212,15 +212,18 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
         )
         .hint("leave out --from or --to for the side that they describe, or store them in its context"));
     }
+
     if args.to_archive.as_deref().is_some_and(|path| path.as_os_str() == "-") {
-        let problem = match () {
-            () if args.verify => "--verify needs an archive in a file",
-            () if args.change.dry_run => return Ok(()),
-            () if context.io.stdout_is_terminal => "an archive is not written to a terminal",
-            () if context.view.format != crate::output::Format::default() => {
-                "-o does not work with an archive on standard output"
-            }
-            () => return Ok(()),
+        let problem = if args.verify {
+            "--verify needs an archive in a file"
+        } else if args.change.dry_run {
+            return Ok(());
+        } else if context.io.stdout_is_terminal {
+            "an archive is not written to a terminal"
+        } else if context.view.format != crate::output::Format::default() {
+            "-o does not work with an archive on standard output"
+        } else {
+            return Ok(());
         };
         return Err(CliError::usage(problem).hint("use --to-archive FILE"));
     }
@@ -238,6 +241,7 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
         CliError::usage("there is no home directory for the progress of the copy")
             .hint("use --progress-dir DIR")
     })?;
+
     let client = context.client_to_change().await?;
     let registry = if args.no_schemas { None } else { context.registry()? };
     let allows = |operations: &[Operation]| can_confirm(args, operations, context);
@@ -254,6 +258,7 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
         progress_dir,
         delivery_timeout: context.global.timeout.unwrap_or(ProducerOptions::default().delivery_timeout),
     };
+
     let mut copy = ClusterCopy::plan(source, (&client, registry), options, context).await?;
     let mut report = copy.report();
     if !report.items.is_empty() {

@@ -99,6 +99,7 @@ async fn of_cluster(
     if let Some(from) = &args.from {
         context.switch_cluster(context.options_for(from), "")?;
     }
+
     let client = context.client().await?;
     let mut failures = Vec::new();
     let mut hidden = None;
@@ -112,27 +113,20 @@ async fn of_cluster(
         )
         .hint("the offsets of groups are copied with the topics that they read"));
     }
+
     if args.topics.is_pattern() {
         if topics.extract_if(.., |topic| topic.name == SCHEMAS_TOPIC).count() > 0 {
             context.note(&format!(
                 "left out {SCHEMAS_TOPIC}: schemas are copied only through a configured registry"
             ));
         }
-        let is_of_cluster = |name: &&String| {
-            is_reserved_topic(name)
-                || ["_confluent*", "_redpanda*", "mm2-*.internal", "*.checkpoints.internal"]
-                    .iter()
-                    .any(|pattern| wildcard::matches(pattern, name))
-        };
-        let names = comma_separated(topics.iter().map(|topic| &topic.name).filter(is_of_cluster));
-        if !names.is_empty() {
-            context.warn(&format!("warning: these topics seem to hold the state of the source cluster or its tools: {names}; --exclude leaves them out"));
-        }
+        warn_of_cluster_state(topics.iter().map(|topic| &topic.name), context);
         hidden = client.hidden(Listing::Topics).await;
         if topics.is_empty() && failures.is_empty() && hidden.is_none() {
             return Err(no_matches());
         }
     }
+
     let needs_registry = !args.no_schemas || args.condition.is_some();
     let registry = if needs_registry { context.registry()? } else { None };
     let mut source = Source::of_cluster((&client, registry), topics, selection, context).await?;
@@ -141,6 +135,19 @@ async fn of_cluster(
         .failures
         .extend(hidden.map(|hidden| hidden_failure(&hidden).hint("name the topics instead of a pattern")));
     Ok(source)
+}
+
+/// Warns about the topics that Kafka or its tools use for their own state.
+fn warn_of_cluster_state<'a>(topics: impl Iterator<Item = &'a String>, context: &mut Context) {
+    const TOOL_TOPICS: [&str; 4] = ["_confluent*", "_redpanda*", "mm2-*.internal", "*.checkpoints.internal"];
+
+    let holds_state = |name: &&String| {
+        is_reserved_topic(name) || TOOL_TOPICS.iter().any(|pattern| wildcard::matches(pattern, name))
+    };
+    let names = comma_separated(topics.filter(holds_state));
+    if !names.is_empty() {
+        context.warn(&format!("warning: these topics seem to hold the state of the source cluster or its tools: {names}; --exclude leaves them out"));
+    }
 }
 
 async fn of_archive(

@@ -54,6 +54,7 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
     if args.partitions.iter().any(|partitions| partitions.first_from(1).is_some()) {
         return Err(CliError::usage(format!("{TOPIC} has only partition 0")));
     }
+
     let window = window(args)?;
     let client = context.client().await?;
     let leader = leader(&client).await?;
@@ -76,6 +77,7 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
         left: args.count,
         is_json: args.json,
     };
+
     let exit = tokio::select! {
         read = print_records(&client, leader, from, until, bounds, context) => read.map(|()| Exit::DONE)?,
         () = crate::process::signals::interrupted() => Exit::INTERRUPTED,
@@ -122,6 +124,7 @@ async fn leader(client: &Client) -> Result<Leader, CliError> {
     let (Some(id), Some(epoch)) = (quorum.leader, quorum.leader_epoch) else {
         return Err(CliError::failed("the quorum has no leader right now").hint("see `kr quorum status`"));
     };
+
     let node = nodes.nodes.into_iter().find(|node| node.id == id);
     let address = node.and_then(|node| node.controller_address).ok_or_else(|| {
         CliError::failed(format!("the brokers do not report the address of controller {id}"))
@@ -140,7 +143,7 @@ async fn print_records(
     mut bounds: OffsetBounds,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    let mut idle = 0;
+    let mut idle_reads = 0;
     while until.is_none_or(|until| from < until) && bounds.left != Some(0) {
         let wanted = MetadataLogRequest {
             epoch: leader.epoch,
@@ -173,8 +176,9 @@ async fn print_records(
                 leader.end = leader.end.max(end);
             }
         }
-        idle = if from == before { idle + 1 } else { 0 };
-        if until.is_some() && idle > IDLE_MAX {
+
+        idle_reads = if from == before { idle_reads + 1 } else { 0 };
+        if until.is_some() && idle_reads > IDLE_MAX {
             return Err(CliError::failed(format!("the controller sends no records after offset {from}")));
         }
     }
@@ -202,6 +206,7 @@ fn print(
         if batch.header.attributes.is_control() {
             continue;
         }
+
         let payload = batch.payload(Limit::default()).map_err(|error| broken(error.to_string()))?;
         for record in payload.records() {
             let record = record.map_err(|error| broken(error.to_string()))?;
@@ -215,6 +220,7 @@ fn print(
                 bounds.left = Some(0);
                 return Ok(next);
             }
+
             let shown = ConsumedRecord {
                 topic: TOPIC.into(),
                 partition: PartitionId(0),

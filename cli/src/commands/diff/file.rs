@@ -25,6 +25,7 @@ pub(super) async fn compare(
     if args.include_internal {
         return Err(CliError::usage("--include-internal applies only to two clusters"));
     }
+
     let is_selected = |name: &str| args.section.is_empty() || args.section.iter().any(|s| s.name() == name);
     let is_read = |section: kr_ops::manifest::Section| {
         is_selected(section.name()) || section == kr_ops::manifest::Section::Topics && is_selected("configs")
@@ -32,24 +33,36 @@ pub(super) async fn compare(
     let loaded = load_sections(paths, is_read, false, context)?;
     let client = context.client_to_change().await?;
     let (cluster, failures) = read_to_compare(&client, &loaded.manifest, false).await;
+
     let plan = plan(&loaded.manifest, &cluster, PlanOptions::default());
     if plan.has_undeclared {
         require_complete(&loaded, context)?;
     }
     note_omissions(&plan, context);
     warn_each(context, mistakes::impossible(&plan).into_iter().map(|(_, failure)| failure.message));
+
     let impossible = plan.impossible.iter().map(|impossible| &impossible.change);
     let mut changes: Vec<&Change> = plan.changes.iter().chain(&plan.unpruned).chain(impossible).collect();
     let is_config = |change: &Change| matches!(change, Change::SetConfig { .. });
     changes.sort_by_cached_key(|change| (change.object().section(), is_config(change), change.object()));
+
     let row = |change: &Change| {
-        let (object, Difference { key, before, after, .. }) = (change.object(), change.difference());
-        let (section, name) = match is_config(change) {
-            true => (Section::Configs.name(), format!("topic/{}", object.name())),
-            false => (object.section().name(), object.name()),
+        let object = change.object();
+        let Difference { key, before, after, .. } = change.difference();
+        let (section, name) = if is_config(change) {
+            (Section::Configs.name(), format!("topic/{}", object.name()))
+        } else {
+            (object.section().name(), object.name())
         };
-        let (left, right) = ("cluster".to_owned(), "file".to_owned());
-        ClusterDifference { section, name, key, left, left_value: before, right, right_value: after }
+        ClusterDifference {
+            section,
+            name,
+            key,
+            left: "cluster".to_owned(),
+            left_value: before,
+            right: "file".to_owned(),
+            right_value: after,
+        }
     };
     // As in `kr apply`, topics include their configs.
     let is_shown = |row: &ClusterDifference| {

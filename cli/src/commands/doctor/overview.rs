@@ -20,6 +20,7 @@ impl Item for Overview {
     fn write(items: &[Self], page: &mut Page) {
         for Self { causes, findings } in items {
             cause::write_first(causes, page);
+
             let others: Vec<&FindingRow> =
                 findings.iter().filter(|finding| finding.cause.is_none()).collect();
             let by_check = others.chunk_by(|one, other| one.check == other.check);
@@ -32,7 +33,8 @@ impl Item for Overview {
             } else if !others.is_empty() {
                 page.heading("Other findings");
                 for alike in by_check {
-                    let (first, severity) = (alike[0], alike[0].severity.severity().short_name());
+                    let first = alike[0];
+                    let severity = first.severity.severity().short_name();
                     page.line(&format!(
                         "{}  {severity:<7}  {}: {}",
                         first.check,
@@ -41,6 +43,7 @@ impl Item for Overview {
                     ));
                 }
             }
+
             page.gap();
             page.line("list every finding with `kr doctor --all`");
         }

@@ -82,6 +82,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     if scope.included.is_empty() {
         return Err(CliError::usage("--topic and --user select nothing in these sections"));
     }
+
     let client = context.client_to_change().await?;
     let Export { manifest, comments, excepted_topics, failures } = read(&client, scope).await;
     let is_empty = !Section::ALL.into_iter().any(|section| manifest.has(section));
@@ -93,9 +94,10 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         }
     }
     context.io.flush()?;
+
     if !excepted_topics.is_empty() {
-        let (count, names) =
-            (counted(excepted_topics.len(), "internal topic"), first_names(&excepted_topics));
+        let count = counted(excepted_topics.len(), "internal topic");
+        let names = first_names(&excepted_topics);
         context.note(&format!("left out {count} of applications: {names}; --include-internal exports them"));
     }
     let (shown, more) = failures.split_at(failures.len().min(FAILURES_MAX));
@@ -103,6 +105,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     if !more.is_empty() {
         context.warn(&format!("error: and {} more", more.len()));
     }
+
     let items = if is_empty { Vec::new() } else { vec![()] };
     Ok(Exit::of(&Report { items, failures, applied: None }))
 }

@@ -101,6 +101,7 @@ async fn run(
     };
     refuse_conflicts(&wanted)?;
     let rows = rows(&wanted, &levels, kind)?;
+
     let level = |row: &FeatureChangeRow| FeatureLevel {
         name: row.name.clone(),
         before: row.before,
@@ -115,6 +116,7 @@ async fn run(
         context.note("min.insync.replicas of the brokers becomes a setting of the whole cluster, so that the upgrade keeps it");
     }
     changes.push(upgrade);
+
     let reviewed = change::review(context, Intent { changes, ..Intent::default() }).await?;
     let mut report = Report::of(rows);
     change::send(context, &reviewed, &change, &mut report, |report, sent| {
@@ -158,20 +160,20 @@ fn rows(
         };
         let is_wrong_way = if kind == UpgradeType::Upgrade { *after < before } else { *after > before };
         if is_wrong_way {
-            let (is, other) =
+            let (comparison, other) =
                 if kind == UpgradeType::Upgrade { ("lower", "downgrade") } else { ("higher", "upgrade") };
-            return Err(CliError::usage(format!("{name}={after} is {is} than the current level, {before}"))
-                .hint(format!("use `kr feature {other}`")));
+            return Err(CliError::usage(format!(
+                "{name}={after} is {comparison} than the current level, {before}"
+            ))
+            .hint(format!("use `kr feature {other}`")));
         }
-        let of_feature = |need: &str| {
-            wanted
-                .iter()
-                .find(|(name, _)| name == need)
-                .map(|(_, level)| *level)
-                .or(levels.get(need).copied())
+
+        let level_afterwards = |feature: &str| {
+            let requested = wanted.iter().find(|(name, _)| name == feature);
+            requested.map(|(_, level)| *level).or(levels.get(feature).copied())
         };
         for (need, least) in dependencies(name, *after) {
-            if of_feature(need).is_some_and(|level| level < least) {
+            if level_afterwards(need).is_some_and(|level| level < least) {
                 return Err(CliError::failed(format!(
                     "{name}={after} requires {need}={}",
                     format_level(need, least)
@@ -179,6 +181,7 @@ fn rows(
                 .hint(format!("also set {need}={least}")));
             }
         }
+
         if *after != before {
             rows.push(FeatureChangeRow { name: name.clone(), before, after: *after });
         }

@@ -89,8 +89,10 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
     let brokers: BTreeSet<NodeId> = args.moves.iter().map(|wanted| wanted.broker).collect();
     let dirs = describe_directories(&client, &Vec::from_iter(brokers), None).await?;
     let locations = locations(&dirs);
+
     let mut report = Report::default();
-    let (mut due, moved) = (Vec::new(), if args.change.dry_run { "would be moved" } else { "started" });
+    let mut due = Vec::new();
+    let moved = if args.change.dry_run { "would be moved" } else { "started" };
     for wanted in &args.moves {
         let known = match dirs.get(&wanted.broker) {
             Some(Ok(known)) => known,
@@ -108,6 +110,7 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
             ))
             .hint("list its replicas with `kr topic describe`"));
         };
+
         // A request for the current directory cancels a move to another one.
         let is_moving = locations.contains_key(&(wanted.broker, &wanted.partition, true));
         let is_in_target = from == wanted.dir && !is_moving;
@@ -120,16 +123,19 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
             bytes,
             outcome: if is_in_target { "is there" } else { moved },
         };
-        due.extend((!is_in_target).then(|| DirectoryMove {
-            name: row.name(),
-            partition: wanted.partition.clone(),
-            broker: wanted.broker,
-            from: row.from.clone(),
-            to: row.to.clone(),
-            bytes: u64::try_from(bytes).unwrap_or(0),
-        }));
+        if !is_in_target {
+            due.push(DirectoryMove {
+                name: row.name(),
+                partition: wanted.partition.clone(),
+                broker: wanted.broker,
+                from: row.from.clone(),
+                to: row.to.clone(),
+                bytes: u64::try_from(bytes).unwrap_or(0),
+            });
+        }
         report.items.push(row);
     }
+
     let reviewed = change::review(context, Change::MoveDirectories(due).into()).await?;
     change::send_rows(context, &reviewed, &args.change, report, |row| {
         Target::Replica(

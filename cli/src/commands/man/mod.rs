@@ -60,6 +60,7 @@ fn install(directory: Option<&Path>, context: &mut Context) -> Result<Exit, CliE
                 .join(".local/share/man/man1")
         }
     };
+
     let failed = |error: std::io::Error| {
         CliError::failed(format!("cannot write manual pages to {}", directory.display())).caused_by(error)
     };
@@ -69,8 +70,10 @@ fn install(directory: Option<&Path>, context: &mut Context) -> Result<Exit, CliE
         std::fs::write(directory.join(&page.file), &page.text).map_err(failed)?;
     }
     context.note(&format!("{} pages written to {}", pages.len(), directory.display()));
+
     let directory = std::path::absolute(&directory).unwrap_or(directory);
-    match directory.parent().filter(|_| directory.ends_with("man1")) {
+    let man_tree = if directory.ends_with("man1") { directory.parent() } else { None };
+    match man_tree {
         // With an empty entry, man also searches its usual directories.
         Some(tree) => context.note(&format!(
             "if `man kr` does not find them, add this to your shell's profile: export MANPATH={}:\"$MANPATH\"",

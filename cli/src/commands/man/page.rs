@@ -73,7 +73,8 @@ pub struct ManPage {
 /// Returns the pages of all visible commands of a tree.
 pub fn pages(mut root: Command) -> Vec<ManPage> {
     root.build();
-    let (mut found, mut left) = (Vec::new(), vec![&root]);
+    let mut found = Vec::new();
+    let mut left = vec![&root];
     while let Some(command) = left.pop() {
         found.push(page(&root, command));
         left.extend(command.get_subcommands().filter(|inner| !inner.is_hide_set()));
@@ -94,6 +95,7 @@ pub(super) fn page(root: &Command, command: &Command) -> ManPage {
         command.clone().mut_args(|arg| if arg.is_global_set() && !is_root { arg.hide(true) } else { arg });
     let about = command.get_long_about().or(command.get_about()).map(ToString::to_string).unwrap_or_default();
     let description = about.split_once("\n\n").map_or(about.as_str(), |(_, rest)| rest);
+
     let mut start = Roff::new();
     start.control("SH", ["SYNOPSIS"]);
     for usage in own.render_usage().to_string().trim_start_matches("Usage:").lines() {
@@ -102,12 +104,15 @@ pub(super) fn page(root: &Command, command: &Command) -> ManPage {
             .control("br", []);
     }
     start.control("SH", ["DESCRIPTION"]).text([roman(description)]);
+
     let mut end = Roff::new();
     add_examples(command, &mut end);
-    for (title, terms) in REFERENCE.into_iter().filter(|_| is_root) {
-        end.control("SH", [title]);
-        for (term, meaning) in terms {
-            end.control("TP", []).text([bold(*term)]).text([roman(*meaning)]);
+    if is_root {
+        for (title, terms) in REFERENCE {
+            end.control("SH", [title]);
+            for (term, meaning) in terms {
+                end.control("TP", []).text([bold(*term)]).text([roman(*meaning)]);
+            }
         }
     }
     end.control("SH", ["SEE ALSO"]).text([roman(related_pages(root, command, description).join(", "))]);
@@ -115,6 +120,7 @@ pub(super) fn page(root: &Command, command: &Command) -> ManPage {
         end.control("PP", [])
             .text([roman("kr(1) has the global options, such as -b and -c, and the exit codes.")]);
     }
+
     // An empty date would be left out, and the later fields would move.
     let man = Man::new(own)
         .title(&name)
@@ -133,6 +139,7 @@ pub(super) fn page(root: &Command, command: &Command) -> ManPage {
         end.to_writer(&mut text)
     })();
     written.expect("writing to memory does not fail");
+
     // Each part begins with the same definitions.
     let preamble = Roff::new().render();
     let body = String::from_utf8_lossy(&text).replace(&preamble, "");

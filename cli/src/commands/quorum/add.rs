@@ -79,6 +79,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
         tokio::time::sleep(SILENT_AFTER).await;
         quorum = super::describe_quorum(&client).await?;
     }
+
     let directory = directory_of(&quorum, id, args.directory_id)?;
     let endpoints = if args.endpoints.is_empty() {
         let nodes = client.describe_nodes(false).await?;
@@ -86,6 +87,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     } else {
         args.endpoints.clone()
     };
+
     let voters = quorum.voters.len() + 1;
     let row = VoterAddRow {
         id: id.0,
@@ -94,6 +96,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
         voters,
         majority: voters / 2 + 1,
     };
+
     let addition = Change::AddVoter { id, directory, endpoints, before: FaultTolerance::of(&quorum, None) };
     let reviewed = change::review(context, addition.into()).await?;
     let mut report = Report::of(vec![row]);
@@ -118,6 +121,7 @@ fn directory_of(
         );
         return Err(if observers().next().is_some() { error.hint(hint) } else { error });
     }
+
     let selected = observers().filter(|observer| given.is_none() || observer.directory == given);
     let (fetching, silent): (Vec<&QuorumReplica>, Vec<_>) =
         selected.partition(|observer| ReplicaProgress::of(quorum, observer).state() != ReplicaState::Silent);
@@ -126,6 +130,7 @@ fn directory_of(
             observers.iter().filter_map(|observer| Some(observer.directory?.to_string())).collect();
         ids.join(", ")
     };
+
     match fetching.as_slice() {
         [observer] => observer.directory.ok_or_else(|| {
             CliError::failed(format!("the cluster does not report the metadata directory of node {id}"))
@@ -164,7 +169,7 @@ fn endpoints_of(
     let name = quorum.nodes.iter().flat_map(|voter| &voter.listeners).map(|(name, _)| name).next();
     let node = nodes.nodes.iter().find(|node| node.id == id);
     let is_registered = node.is_some_and(|node| node.is_registered_controller == Some(true));
-    let address = node.filter(|_| is_registered).and_then(|node| node.controller_address.clone());
+    let address = if is_registered { node.and_then(|node| node.controller_address.clone()) } else { None };
     match (name, address) {
         (Some(name), Some(address)) => Ok(vec![(name.clone(), address)]),
         _ if !nodes.knows_controllers => Err(CliError::failed(format!("unknown address of controller {id}"))

@@ -58,11 +58,13 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     let directory = voter.directory.ok_or_else(|| {
         CliError::failed(format!("the cluster does not report the metadata directory of voter {id}"))
     })?;
+
     let left = FaultTolerance::of(&quorum, Some(id));
     if left.voters == 0 {
         return Err(CliError::new(Kind::Refused, format!("did not remove voter {id}: it is the only voter"))
             .hint("add another voter first, with `kr quorum add`"));
     }
+
     let row = VoterRemoveRow {
         id: id.0,
         directory_id: directory.to_string(),
@@ -71,6 +73,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
         following: left.current(),
     };
     let mut report = Report::of(vec![row]);
+
     let mut changes =
         vec![Change::RemoveVoter { id, directory, is_leader: Some(id) == quorum.leader, after: left }];
     changes.extend(args.unregister.then_some(Change::UnregisterController(id)));

@@ -65,6 +65,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         let live: BTreeSet<_> = client.view().brokers().map(|broker| broker.id).collect();
         under_way.retain(|_, moving| moving.awaited(profile).iter().any(|id| !live.contains(id)));
     }
+
     let row = |(name, moving): (&TopicPartition, &Reassignment)| CancelledMoveRow {
         topic: name.topic.to_string(),
         partition: name.partition.0,
@@ -72,7 +73,8 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         kept: ids(&moving.origin()),
     };
     let reviewed = change::review(context, Change::CancelMoves(under_way.clone()).into()).await?;
-    let (mut report, mut finished) = (Report::default(), BTreeSet::new());
+    let mut report = Report::default();
+    let mut finished = BTreeSet::new();
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         finished = sent.accept(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
         report.items = under_way
@@ -82,6 +84,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
             .collect();
     })
     .await?;
+
     for name in under_way.keys().filter(|name| finished.contains(&Target::Partition((*name).clone()))) {
         context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
     }

@@ -212,6 +212,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     {
         plan_cluster::require_all_replicas(&client, &plan_cluster, &BrokerSet::ids(brokers)).await?;
     }
+
     let mut moves = command.moves(&plan_cluster).map_err(|error| {
         CliError::failed("cannot create the plan")
             .caused_by(error)
@@ -226,6 +227,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
             "warning: {partitions} being reassigned: the plan starts from the target replicas"
         ));
     }
+
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
     }
@@ -240,6 +242,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
             return Ok(Exit::of(&Report { failures, ..Report::of(vec![()]) }));
         }
     }
+
     let costs = CostSummary::from(&cost(&moves));
     let view = PlanView {
         strategy: command.name(),
@@ -248,12 +251,12 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
         cost: costs,
         file: options.out.clone(),
     };
-    let is_written = view.file.clone().filter(|_| !moves.is_empty());
     let exit = context.show(&Report { failures, ..Report::of(vec![view]) })?;
-    match is_written {
-        Some(path) => context.note(&format!("execute it with `kr reassign run {}`", operand(&path))),
-        None if !moves.is_empty() => context.note("save it with --out FILE"),
-        None => {}
+    if !moves.is_empty() {
+        match &options.out {
+            Some(path) => context.note(&format!("execute it with `kr reassign run {}`", operand(path))),
+            None => context.note("save it with --out FILE"),
+        }
     }
     Ok(exit)
 }

@@ -196,7 +196,9 @@ async fn check(args: &CanStopArgs, context: &mut Context) -> Result<(StopVerdict
     let stopped: BTreeSet<NodeId> = args.nodes.iter().copied().map(NodeId).collect();
     let evidence = Evidence::gather(&context.client().await?, &stopped).await?;
     // A mistyped id has no replicas, and would be safe to stop.
-    if let Some(id) = stopped.difference(&evidence.nodes).next().filter(|_| evidence.gaps.is_empty()) {
+    if evidence.gaps.is_empty()
+        && let Some(id) = stopped.difference(&evidence.nodes).next()
+    {
         let error = CliError::failed(format!("the cluster has no broker or controller {id}"));
         return Err(error.hint("list the nodes with `kr broker list` and `kr controller list`"));
     }
