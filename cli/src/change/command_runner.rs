@@ -88,8 +88,9 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
 
 impl CommandRunner {
     fn one(&self, words: &[String], input: Vec<u8>, typed: &str) -> CommandResult {
-        let (stdout, stderr, wanted) =
-            (CapturedOutput::default(), CapturedOutput::default(), RequestedConfirmation::default());
+        let stdout = CapturedOutput::default();
+        let stderr = CapturedOutput::default();
+        let wanted = RequestedConfirmation::default();
         let io = Io {
             stdin: Some(Box::new(Cursor::new(input))),
             stdout: Box::new(stdout.clone()),
@@ -101,6 +102,7 @@ impl CommandRunner {
             stderr_is_terminal: true,
             measure: dialog,
         };
+
         let code = self.carry_out(words, io);
         let asked = wanted.lock().unwrap_or_else(PoisonError::into_inner).clone();
         CommandResult { code, output: stdout.text(), said: stderr.text(), ..asked }

@@ -37,11 +37,16 @@ impl Question<'_> {
             Some(service) => service.to_owned(),
             None => format!("cluster {}", self.cluster_id.unwrap_or("unknown")),
         };
+
         let mut target = escape(&target).into_owned();
-        if let Some(color) = context.config.color.filter(|_| context.is_coloured()) {
+        if let Some(color) = context.config.color
+            && context.is_coloured()
+        {
             target = color.paint(&target);
         }
-        let (action, server) = (escape(self.action), escape(&server));
+
+        let action = escape(self.action);
+        let server = escape(&server);
         context.io.print_stderr(&format!("about to {action} {target} ({server}):"));
         for effect in self.effects {
             context.warn(&format!("  {effect}"));

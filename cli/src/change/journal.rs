@@ -19,13 +19,16 @@ pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliE
     if global.context.is_none() && global.bootstrap.is_empty() {
         return Ok(entries);
     }
+
     context.config.check_context()?;
-    let name = global.context.as_ref().filter(|_| global.bootstrap.is_empty());
+    let name = if global.bootstrap.is_empty() { global.context.as_ref() } else { None };
     let all = entries.len();
+    let servers = &context.config.bootstrap.value;
     entries.retain(|entry| {
-        name.is_some() && entry.begun.context.as_ref() == name
-            || entry.begun.bootstrap.iter().any(|server| context.config.bootstrap.value.contains(server))
+        let is_same_context = name.is_some() && entry.begun.context.as_ref() == name;
+        is_same_context || entry.begun.bootstrap.iter().any(|server| servers.contains(server))
     });
+
     if entries.len() < all {
         let others = counted(all - entries.len(), "change");
         context.note(&format!("not shown: {others} made with other contexts and addresses"));

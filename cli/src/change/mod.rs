@@ -176,10 +176,12 @@ fn start<'a>(
     change: &'a ChangeArgs,
 ) -> Pin<Box<dyn Future<Output = Result<Sent, CliError>> + 'a>> {
     Box::pin(async move {
-        let (review, client) = (reviewed.review(), context.client().await?);
+        let review = reviewed.review();
+        let client = context.client().await?;
         if review.targets.is_empty() && review.effects.is_empty() {
             return Ok(Sent::default());
         }
+
         let Some(PermittedChange { cluster_id }) = check_and_confirm(context, review, change).await? else {
             return kr_ops::send::validate(&client, &reviewed.intent().changes).await;
         };
@@ -304,10 +306,13 @@ fn record_result(
             (outcome, vec![with_causes(error)], so_far)
         }
     };
+
     if let Some(entry) = entry {
-        let undone = undone.filter(|_| matches!(outcome, Outcome::Done | Outcome::Unchanged));
+        let is_complete = matches!(outcome, Outcome::Done | Outcome::Unchanged);
+        let undone = if is_complete { undone } else { None };
         entry.close(context, ChangeEnd { at: Timestamp::now().to_string(), outcome, failures, undo }, undone);
     }
+
     for failure in failed.iter_mut().filter(|failure| failure.is_unknown_outcome()) {
         failure.hint = Some(UNKNOWN_OUTCOME.to_owned());
     }
@@ -376,6 +381,7 @@ async fn check_and_confirm(
         return Err(CliError::new(Kind::Refused, message)
             .hint("use --dry-run to see what it would do, or select another context"));
     }
+
     let cluster_id = servers.cluster_id().await;
     check_limits(context, review, cluster_id.as_deref())?;
     if change.dry_run {
@@ -386,9 +392,11 @@ async fn check_and_confirm(
         }
         return Ok(None);
     }
+
     // The user should know what the preview could not see before answering.
     context.print_incomplete();
     ask_if_required(context, review, change, cluster_id.as_deref(), servers.service().as_deref())?;
+
     for operation in &review.operations {
         servers.guards().for_each(|guard| guard.consent(*operation));
     }
@@ -457,6 +465,7 @@ fn ask_if_required(
         [one] => one.clone(),
         _ => context.config.context_name().unwrap_or("yes").to_owned(),
     });
+
     let risk = if is_protected { Risk::Lossy } else { review.risk };
     let question = Question {
         action: &review.action,
@@ -465,6 +474,7 @@ fn ask_if_required(
         type_to_agree: typed.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };
+
     match risk {
         Risk::Routine => Ok(()),
         Risk::Careful if !context.io.is_interactive() => Ok(()),

@@ -40,7 +40,7 @@ impl ConfigChangeRow for ConfigSetRow {
             entity: name_of(&change.target),
             key: change.key.clone(),
             before: change.own_before.clone(),
-            after: change.own_after.clone().filter(|_| !change.is_sensitive),
+            after: if change.is_sensitive { None } else { change.own_after.clone() },
             sensitive: change.is_sensitive,
             changed: !change.is_idle(),
             shown_before: change.shown_before(),
