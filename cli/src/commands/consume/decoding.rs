@@ -27,6 +27,7 @@ pub async fn prepare(
     let flags = DecodeFlags { decode: args.decode, raw: args.raw };
     let options = args.schemas.decoder_options(flags, context.io.stdout_is_terminal, context).await?;
     let options = DecoderOptions { retries: args.follow, ..options };
+
     let needs_keys =
         args.key.is_some() && !args.raw && options.registry.is_none() && !args.schemas.describes_data();
     if needs_keys && let Some(registry) = context.optional_registry() {
@@ -47,6 +48,7 @@ pub async fn prepare(
             }
         }
     }
+
     output.decoder = RecordDecoder::new(options);
     Ok(())
 }

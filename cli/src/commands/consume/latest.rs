@@ -18,7 +18,8 @@ pub async fn narrow(
     context: &mut Context,
 ) -> Result<Vec<ReadPlan>, CliError> {
     consumer.add(plans.iter().map(|plan| ReadPlan { to_the_end: true, ..plan.clone() }).collect());
-    let (mut table, mut lost) = (KeyTable::default(), BTreeSet::new());
+    let mut table = KeyTable::default();
+    let mut lost = BTreeSet::new();
     while let Some(event) = consumer.next_event().await? {
         if let ReadEvent::Lost { topic_partition, .. } = &event {
             lost.insert(topic_partition.clone());
@@ -34,10 +35,12 @@ pub async fn narrow(
             return Err(CliError::failed(message).hint("read a few partitions at a time with -p"));
         }
     }
+
     lost.iter().for_each(|partition| table.forget(partition));
     if table.keyless > 0 {
         context.warn(&format!("warning: skipped {} without a key", counted(table.keyless, "record")));
     }
+
     let latest = table.into_offsets(keeps_tombstones);
     let plans = plans.into_iter().filter(|plan| !lost.contains(&plan.topic_partition));
     let plans = plans.filter_map(|plan| latest.narrow(plan)).collect();

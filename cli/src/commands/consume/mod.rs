@@ -264,6 +264,7 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
         rack: args.rack.clone(),
         ..ConsumerOptions::default()
     };
+
     let deadline = deadline(&args, window, now);
     let reading = async {
         let topics = readable_topics(&client, &topics, &mut run, context).await?;
@@ -271,6 +272,7 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
         if let Some(group) = &args.share {
             return share::read_as_share_member(&client, group, names, &args, &mut run, context).await;
         }
+
         match &args.group {
             Some(group) => {
                 let defaults = GroupOptions::new(group, names);
@@ -304,6 +306,7 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
         end = reading => end?,
         () = deadline => EndReason::Reached,
     };
+
     run.finish(end, context)?;
     decoding::summarize(&args, &run.output, context);
     if context.io.stdout_is_terminal || context.io.stdin_is_terminal {
@@ -334,14 +337,17 @@ async fn start(
     if !is_internal {
         decoding::prepare(args, topics, &mut output, context).await?;
     }
+
     let mut run = Run::new(output, args.follow, args.commit || args.share.is_some());
-    for topic in topics.iter().filter(|_| args.key.is_some()) {
-        match run.output.decoder.decodes_keys_of(topic).await {
-            Ok(false) => continue,
-            Ok(true) => args.partitioner = PartitionerArg::Random,
-            Err(error) => run.lose_registry(error, context)?,
+    if args.key.is_some() {
+        for topic in topics {
+            match run.output.decoder.decodes_keys_of(topic).await {
+                Ok(false) => continue,
+                Ok(true) => args.partitioner = PartitionerArg::Random,
+                Err(error) => run.lose_registry(error, context)?,
+            }
+            break;
         }
-        break;
     }
     Ok(run)
 }
@@ -380,6 +386,7 @@ async fn read_without_group(
     let args = selection.args;
     let mut plans = selection.plans(topics)?;
     check_start(client, args, &plans, selection.window.start, options.isolation).await?;
+
     if let Some(count) = args.tail {
         let select = async |record: &RecordRef<'_>| {
             // `--tail` does not commit, so an unavailable registry is only reported.
@@ -394,9 +401,12 @@ async fn read_without_group(
             is_enough = run.print_newest(&found.records, context) => is_enough?,
             () = crate::process::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
+
         // A run that follows reports these errors when the partition remains unavailable.
-        for (partition, error) in found.lost.iter().filter(|_| is_enough || !args.follow) {
-            run.lose(partition, error, context);
+        if is_enough || !args.follow {
+            for (partition, error) in &found.lost {
+                run.lose(partition, error, context);
+            }
         }
         if is_enough {
             return Ok(EndReason::Counted);
@@ -407,11 +417,13 @@ async fn read_without_group(
             }
             return Ok(EndReason::Reached);
         }
+
         for plan in &mut plans {
             plan.start =
                 found.ends.get(&plan.topic_partition).map_or(StartAt::Latest, |end| StartAt::Offset(*end));
         }
     }
+
     if args.latest_per_key {
         let consumer = Consumer::new(client, options.clone());
         plans = tokio::select! {
@@ -419,11 +431,15 @@ async fn read_without_group(
             () = crate::process::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
     }
+
     let mut consumer = Consumer::new(client, options);
     consumer.add(plans);
-    for (name, count) in topics.iter().filter(|_| selection.includes_added()) {
-        consumer.watch_partitions(Arc::clone(name), *count);
+    if selection.includes_added() {
+        for (name, count) in topics {
+            consumer.watch_partitions(Arc::clone(name), *count);
+        }
     }
+
     let end = run.read(consumer, selection, context).await?;
     if end == EndReason::Reached {
         latest::warn_of_unseen(run, context);

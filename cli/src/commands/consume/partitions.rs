@@ -70,8 +70,8 @@ impl PartitionSelection<'_> {
     /// Prints which partitions the key has selected, if it has excluded others.
     pub fn explain_key(&self, topics: &[SizedTopic], context: &mut Context) {
         let searched = |(name, count): &SizedTopic| {
-            let partition = self.partition_of_key(*count).filter(|_| *count > 1)?;
-            Some(format!("{name}-{partition}"))
+            let partition = self.partition_of_key(*count)?;
+            (*count > 1).then(|| format!("{name}-{partition}"))
         };
         let searched: Vec<String> = topics.iter().filter_map(searched).collect();
         let subject = match &searched[..] {
@@ -79,6 +79,7 @@ impl PartitionSelection<'_> {
             [topic_partition] => format!("partition {topic_partition}"),
             all => format!("one partition of each of {} topics", all.len()),
         };
+
         context.warn(&format!("warning: --key reads only {subject}"));
         context.warn(
             "hint: the key is elsewhere if its producer has another partitioner or partitions were added; \
@@ -95,7 +96,8 @@ impl PartitionSelection<'_> {
     }
 
     fn selected(&self, name: &Arc<str>, count: usize) -> impl Iterator<Item = TopicPartition> {
-        let (of_key, sets) = (self.partition_of_key(count), &self.args.partitions);
+        let of_key = self.partition_of_key(count);
+        let sets = &self.args.partitions;
         let is_wanted = move |id: &PartitionId| match of_key {
             Some(of_key) => *id == of_key,
             None => sets.is_empty() || sets.iter().any(|set| set.contains(*id)),
@@ -107,8 +109,8 @@ impl PartitionSelection<'_> {
     }
 
     fn plan(&self, topic_partition: TopicPartition, start: StartAt) -> ReadPlan {
-        let (is_end, stop) = (self.window.until == Some(Until::End), self.window.stop());
-        ReadPlan { topic_partition, start, to_the_end: !self.args.follow || is_end, stop }
+        let to_the_end = !self.args.follow || self.window.until == Some(Until::End);
+        ReadPlan { topic_partition, start, to_the_end, stop: self.window.stop() }
     }
 }
 

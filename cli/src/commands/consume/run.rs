@@ -268,6 +268,7 @@ impl Run {
             end = self.follow_group(&mut member, commits, context) => end,
             () = signals::interrupted() => Ok(EndReason::Interrupted),
         };
+
         // Commit the printed records even if the run ended with an error.
         let flushed = self.flush(context);
         let leaving = async {
@@ -284,6 +285,7 @@ impl Run {
         } else {
             leaving.await
         };
+
         let end = end?;
         flushed?;
         committed?;
@@ -326,6 +328,7 @@ impl Run {
                         PrintResult::Unreadable => member.finish(&chunk.topic_partition),
                         PrintResult::All => {}
                     }
+
                     is_behind = commits && committed_at.elapsed() < COMMIT_INTERVAL;
                     if commits && !is_behind {
                         is_behind = !self.commit(member, context).await?;
@@ -390,6 +393,7 @@ impl Run {
                 if !pause_with_heartbeats(member.as_deref_mut(), pause).await? {
                     return Ok(PrintResult::CutShort);
                 }
+
                 let stop = self.output.append_batch(&mut cursor);
                 if let Some(next) = cursor.next_offset() {
                     self.unflushed = Some((chunk.topic_partition.clone(), next));
@@ -409,6 +413,7 @@ impl Run {
                 self.flush(context)?;
             }
         }
+
         self.unflushed = Some((chunk.topic_partition.clone(), chunk.next));
         Ok(PrintResult::All)
     }

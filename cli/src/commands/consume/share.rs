@@ -66,11 +66,13 @@ pub async fn read_as_share_member(
     if run.output.is_complete() {
         return Ok(EndReason::Counted);
     }
+
     let mut options =
         ShareOptions { rack: args.rack.clone(), follows: args.follow, ..ShareOptions::new(group, topics) };
     if let Some(count) = args.count.and_then(|count| i32::try_from(count).ok()) {
         options.max_records = options.max_records.min(count);
     }
+
     let mut work = Work { member: ShareConsumer::new(client, options), ack: args.ack, kept: Vec::new() };
     let end = tokio::select! {
         end = work.follow(args.follow, run, context) => end,
@@ -82,6 +84,7 @@ pub async fn read_as_share_member(
             run.lose(partition, &error, context);
         }
     }
+
     let closed = if let Ok(EndReason::Interrupted) = end {
         // Records that were not acknowledged are delivered again.
         signals::leave(work.close()).await.unwrap_or(Ok(()))
@@ -90,6 +93,7 @@ pub async fn read_as_share_member(
     };
     let end = end.map_err(|error| with_hint(error, group))?;
     closed?;
+
     if end == EndReason::Quiet && run.output.count() == 0 && !starts_at_the_beginning(client, group).await {
         context.note(&format!(
             "hint: a new share group starts at the end of the topics; to read existing records, first run \
