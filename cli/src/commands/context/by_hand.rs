@@ -43,6 +43,7 @@ pub fn edit(
         if edited.trim().is_empty() || edited == before {
             return Ok(None);
         }
+
         match changed(name, &edited, store, file) {
             Ok(store) => return Ok(Some(store)),
             Err(error) if refused.as_ref() == Some(&edited) || tries >= TRIES => return Err(error),

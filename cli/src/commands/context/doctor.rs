@@ -154,13 +154,16 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let named: Vec<(Address, Option<i32>)> = options.bootstrap.iter().map(|a| (a.clone(), None)).collect();
     let probes = all(named, &options).await;
     let (advertised, cluster_ids) = cluster_of(&probes);
-    let (mut rows, mut reached) = (Vec::<Broker>::new(), Vec::new());
+
+    let mut rows: Vec<Broker> = Vec::new();
+    let mut reached = Vec::new();
     let asked: Vec<Address> = probes.iter().map(|(address, _, _)| address.clone()).collect();
     for (address, _, probe) in probes {
         let node = advertised.iter().find(|(_, known)| **known == address).map(|(id, _)| *id);
         reached.extend(probe.cluster.is_some().then(|| address.clone()));
         rows.push(row(&address, node, "bootstrap", probe));
     }
+
     let others = advertised.clone().into_iter().filter(|(_, address)| !asked.contains(address));
     let others = others.take(MAX_BROKERS).map(|(id, address)| (address, Some(id))).collect();
     for (address, node, probe) in all(others, &options).await {
@@ -182,25 +185,25 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         }
         first.findings.extend(shared_targets);
     }
+
     let advice = advice(&rows, &advertised, &reached, &options, context);
     rows.extend(registry_rows(context).await);
     rows.extend(worker_rows(context).await);
-    let is_sick = rows.iter().any(|row| !row.findings.is_empty());
-    let hints: Vec<String> = rows
-        .iter()
-        .flat_map(|row| row.steps.iter().filter_map(|step| step.hint.clone()))
-        .chain(advice)
-        .fold(Vec::new(), |mut hints, hint| {
-            if !hints.contains(&hint) {
-                hints.push(hint);
-            }
-            hints
-        });
+
+    let has_findings = rows.iter().any(|row| !row.findings.is_empty());
+    let step_hints = rows.iter().flat_map(|row| &row.steps).filter_map(|step| step.hint.clone());
+    let mut hints: Vec<String> = Vec::new();
+    for hint in step_hints.chain(advice) {
+        if !hints.contains(&hint) {
+            hints.push(hint);
+        }
+    }
+
     let exit = context.show(&Report::of(rows))?;
     for hint in hints {
         context.warn(&format!("hint: {hint}"));
     }
-    Ok(if is_sick { Exit::CONDITION } else { exit })
+    Ok(if has_findings { Exit::CONDITION } else { exit })
 }
 
 /// Adds a finding for each address that works, but leads to another broker than the one that advertises it.
@@ -294,10 +297,10 @@ fn advice(
         row.steps.iter().any(|taken| !taken.ok && steps.iter().any(|step| step.name() == taken.step))
     };
     if let Some(advice) = context.config.proxy_advice() {
-        return Vec::from_iter(
-            rows.iter().any(|row| row.steps.iter().any(|step| !step.ok)).then_some(advice),
-        );
+        let has_failure = rows.iter().any(|row| row.steps.iter().any(|step| !step.ok));
+        return if has_failure { vec![advice] } else { Vec::new() };
     }
+
     let brokers = advertised.iter().map(|(id, address)| {
         let row = rows.iter().find(|row| row.node == Some(*id));
         Advertised {
@@ -350,6 +353,7 @@ fn row(address: &Address, node: Option<i32>, named_by: &str, probe: ProbeResult)
     if let Some((step, error)) = probe.failure() {
         findings.push(format!("{address}: {} failed: {}", step.name(), with_causes(error)));
     }
+
     let TlsView { chain, .. } = probe.tls.unwrap_or(TlsView {
         version: String::new(),
         cipher_suite: String::new(),
@@ -361,6 +365,7 @@ fn row(address: &Address, node: Option<i32>, named_by: &str, probe: ProbeResult)
         let when = &row.valid_until;
         findings.push(format!("{address}: certificate \"{}\" expires at {when}", row.subject));
     }
+
     let steps = probe.steps.into_iter().map(|taken| {
         let (ok, detail, hint) = match &taken.outcome {
             Ok(detail) => (true, detail.clone(), None),

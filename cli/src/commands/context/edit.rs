@@ -127,6 +127,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
         let message = format!("context \"{}\" is managed by `kr dev`", args.name);
         return Err(CliError::new(Kind::Refused, message).hint("create another one with `kr context add`"));
     }
+
     let given = GlobalSettings::of(&args.name, &args.safety, context)?;
     let password = password(&args.safety, &args.name, &file, context)?;
     let table = store.table(&args.name)?;
@@ -135,12 +136,13 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     enter_safety(table, &args.safety)?;
     args.expectations.enter(table);
     for key in &args.unset {
-        let is_property = table.get_mut("properties").and_then(Item::as_table_like_mut);
-        let was_property = is_property.and_then(|properties| properties.remove(key)).is_some();
+        let properties = table.get_mut("properties").and_then(Item::as_table_like_mut);
+        let was_property = properties.and_then(|properties| properties.remove(key)).is_some();
         if !was_property && (key == "bootstrap_servers" || table.remove(key).is_none()) {
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
+
     let is_unchanged = toml_edit::ser::to_string(&flat(table)).unwrap_or_default() == before;
     if is_unchanged && context.io.is_interactive() {
         let Some(edited) = by_hand::edit(&args.name, &mut store, &file, context)? else {
@@ -152,6 +154,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
         return Err(CliError::usage("specify what to change")
             .hint(format!("use options such as -X KEY=VALUE, or edit {}", file.display())));
     }
+
     finish(&mut store, &file)?;
     store.write(&file)?;
     context.note(&format!("changed context \"{}\" in {}", args.name, file.display()));
@@ -172,7 +175,8 @@ struct GlobalSettings {
 
 impl GlobalSettings {
     fn of(name: &str, args: &SafetyArgs, context: &mut Context) -> Result<Self, CliError> {
-        let (mut servers, mut pairs) = (Vec::new(), Vec::new());
+        let mut servers = Vec::new();
+        let mut pairs = Vec::new();
         if let Some(file) = context.global.command_config.clone() {
             let text = context.config.command_config.expose();
             let imported = import::of_properties(&file, text, Syntax::of(text), &context.environment);
@@ -183,6 +187,7 @@ impl GlobalSettings {
             }
             servers = imported.servers;
         }
+
         let base = PathBase { environment: &context.environment, beside: None };
         // A reference to a file that is not in the current directory stays relative to the configuration.
         let existing =
@@ -199,6 +204,7 @@ impl GlobalSettings {
             .extend(context.global.tunnel_options().map(|option| (option.property.to_owned(), option.value)));
         let urls = context.global.service_options();
         pairs.extend(urls.map(|(_, service, url)| (service.url_property().to_owned(), url.clone())));
+
         let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
         if !context.global.bootstrap.is_empty() {
             servers.clone_from(&context.global.bootstrap);

@@ -83,6 +83,7 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
             found.len()
         )));
     }
+
     let (file, mut store) = super::read_store(context)?;
     let to = SecretDestination::of(args.secrets_to.as_deref(), &args.file);
     let names = checked_names(&store, &found, &to, args)?;
@@ -101,10 +102,12 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
             notes: imported.notes.clone(),
         });
     }
+
     let written = Store::of_text(&store.text(), &file)?;
     if !args.dry_run {
         written.write(&file)?;
     }
+
     for row in &report.items {
         for note in &row.notes {
             context.note(&format!("context \"{}\": {note}", row.name));

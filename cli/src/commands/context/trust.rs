@@ -28,6 +28,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
         context.note(&format!("{file} is already accepted"));
         return Ok(Exit::DONE);
     }
+
     if !args.confirm.yes {
         if !context.io.is_interactive() {
             let message = format!("did not accept {file}: there is no terminal to ask on");
@@ -41,6 +42,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
             return Err(CliError::new(Kind::Refused, format!("did not accept {file}: not confirmed")));
         }
     }
+
     found.trust(&context.environment)?;
     context.note(&format!("accepted {file}"));
     Ok(Exit::DONE)

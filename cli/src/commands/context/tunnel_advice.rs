@@ -32,6 +32,7 @@ pub(super) fn suggest(
     if works_directly || brokers.iter().all(is_mapped) {
         return Vec::new();
     }
+
     let bootstrap = tunnel.target(bootstrap);
     let has_port = |broker: &&Advertised<'_>| broker.address.port == bootstrap.port;
     // Containers usually publish the ports that their brokers advertise.
@@ -49,6 +50,7 @@ pub(super) fn suggest(
         format!("{}={target}", broker.address)
     };
     let map = option("--address-map", &brokers.iter().map(&mut rule).collect::<Vec<_>>().join(","));
+
     let mut advice = Vec::from_iter(match brokers.len() {
         1 => Some(format!("to reach the broker at its bootstrap address, use {map}")),
         count if count > MAX_RULES => None,
@@ -85,7 +87,11 @@ pub(super) fn shared_targets(brokers: &BTreeMap<i32, Address>, tunnel: &Tunnel) 
 pub(super) fn for_forwarded_port(address: &Address, names: &[String]) -> Option<String> {
     let is_local =
         address.host == "localhost" || address.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-    let name = names.iter().find(|name| !name.contains(['*', ':'])).filter(|_| is_local)?;
+    if !is_local {
+        return None;
+    }
+
+    let name = names.iter().find(|name| !name.contains(['*', ':']))?;
     let broker = format!("{name}:{}", address.port);
     let options = [option("-b", &broker), option("--address-map", &format!("{broker}={address}"))];
     Some(format!("for a forwarded port, keep the name of the broker: {}", options.join(" ")))
