@@ -64,16 +64,20 @@ pub async fn run(args: AddUserArgs, context: &mut Context) -> Result<Exit, CliEr
             "use 1 to 64 letters, digits, dots, dashes and underscores, and begin with no dot or dash",
         ));
     }
+
     let name = args.name.name(context)?;
     let (cluster_dir, state) = existing(context, &name)?;
     let remote = running(context, &name)?;
     let nodes = remote.status().await.map_err(remote_error)?.nodes;
     let is_missing = |node: &&NodeView| node.broker_port.is_some() && node.state != "running";
-    if let Some(node) = nodes.iter().find(is_missing).filter(|_| state.secure == Some(SecureMode::Plain)) {
+    if state.secure == Some(SecureMode::Plain)
+        && let Some(node) = nodes.iter().find(is_missing)
+    {
         let message =
             format!("broker {} is {}, and each broker has its own list of PLAIN users", node.id, node.state);
         return Err(CliError::failed(message).hint("run `kr dev heal` first"));
     }
+
     let login = match common_name {
         Some(_) => write_strimzi_login(&cluster_dir, &state, user),
         None => add_user(&cluster_dir, &state, user).await,
@@ -81,6 +85,7 @@ pub async fn run(args: AddUserArgs, context: &mut Context) -> Result<Exit, CliEr
     let login = login.map_err(up_error)?;
     // Every broker knows the user when it has applied the committed metadata.
     remote.ready(ready_timeout(None, context)).await.map_err(remote_error)?;
+
     let user =
         AddedUser { principal: login.principal(), name: user.to_owned(), directory: login.directory() };
     context.show(&Report::of(vec![user]))

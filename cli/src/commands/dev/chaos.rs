@@ -47,11 +47,16 @@ impl ChaosArgs {
         if !self.chaos {
             return None;
         }
-        let is_selected = |kind: &ChaosKind| match self.faults.is_empty() {
-            true => kind.is_default(),
-            false => self.faults.iter().any(|name| name == ALL || name == kind.name()),
+
+        let is_selected = |kind: &ChaosKind| {
+            if self.faults.is_empty() {
+                kind.is_default()
+            } else {
+                self.faults.iter().any(|name| name == ALL || name == kind.name())
+            }
         };
-        let (seed, state) = (self.seed.unwrap_or_else(Schedule::random_seed), cluster.state());
+        let seed = self.seed.unwrap_or_else(Schedule::random_seed);
+        let state = cluster.state();
         let schedule = Schedule {
             seed,
             kinds: ChaosKind::of_cluster().filter(is_selected).collect(),
@@ -59,6 +64,7 @@ impl ChaosArgs {
             brokers: state.nodes.iter().filter(|node| node.roles.is_broker()).map(|node| node.id).collect(),
             nodes: state.nodes.len(),
         };
+
         context.warn(&format!(
             "chaos: seed {seed}; the time starts when the command first produces or consumes"
         ));

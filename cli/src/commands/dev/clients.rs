@@ -133,13 +133,15 @@ impl Item for ClientReport {
     fn write(items: &[Self], page: &mut Page) {
         let table = Table::of_items(items, COLUMNS).wide_after(NARROW_COLUMNS);
         page.table_or(&table, "no clients; commands of kr count only with `-X client.id=NAME`");
+
         for client in items {
             let name = match client.client_id.as_str() {
                 "" => format!("a client at {}", client.host),
                 id => format!("client \"{id}\""),
             };
             for finding in &client.findings {
-                let (id, age) = (finding.id.name(), age(finding.last_seen_ms));
+                let id = finding.id.name();
+                let age = age(finding.last_seen_ms);
                 page.heading(&format!("{id}: {name}, {age} ago"));
                 page.fields([("evidence", finding.evidence.clone()), ("advice", finding.advice.clone())]);
             }

@@ -155,15 +155,18 @@ impl ClusterFiles {
         let brokers = state.nodes.iter().filter(|node| node.roles.is_broker()).map(|node| node.id).collect();
         let limited = local_copy::limit_replicas(&mut self.loaded.manifest, &brokers);
         if limited > 0 {
-            let (topics, brokers) = (counted(limited, "topic"), counted(brokers.len(), "broker"));
+            let topics = counted(limited, "topic");
+            let brokers = counted(brokers.len(), "broker");
             context.note(&format!("adapted the replicas of {topics} to the {brokers} of this cluster"));
         }
+
         for (key, owners) in local_copy::remove_unsupported(&mut self.loaded.manifest) {
             context.warn(&format!(
                 "warning: skipped {key} of {}: `kr dev` does not support it",
                 first_names(&owners)
             ));
         }
+
         if state.secure.is_some() && self.passwords.remove(ADMIN).is_some() {
             context.note(&format!("user \"{ADMIN}\" keeps the password that `kr dev` generated"));
         }
@@ -182,6 +185,7 @@ impl ClusterFiles {
         let in_acls = users.iter().filter_map(|user| user.strip_prefix("CN="));
         let names: BTreeSet<&str> =
             in_acls.chain(self.loaded.certificate_users.iter().map(String::as_str)).collect();
+
         let mut skipped = Vec::new();
         for name in names {
             // `--user NAME` stands for one principal.
@@ -192,6 +196,7 @@ impl ClusterFiles {
                 skipped.push(format!("\"User:CN={name}\""));
             }
         }
+
         if !skipped.is_empty() {
             let reason = match mode.mechanism() {
                 Some(_) => "certificates need --secure mtls",

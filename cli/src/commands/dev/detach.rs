@@ -47,6 +47,7 @@ pub(super) async fn start_supervisor(
     if let Some(snapshot) = &launch.snapshot {
         Snapshots::of(&root(context)?).existing(snapshot).map_err(interchange_error)?;
     }
+
     remove_leftovers(context).await?;
     let cluster_dir = cluster_directory(context, &launch.spec.name)?;
     cluster_dir.create().map_err(up_error)?;
@@ -54,15 +55,17 @@ pub(super) async fn start_supervisor(
     let mut child = spawn(&cluster_dir, log, context).map_err(|error| {
         CliError::internal("cannot start the process that runs the cluster").caused_by(error)
     })?;
+
     let mut signals = take_signals()?;
-    let word = tokio::select! {
-        word = talk_to(&mut child, launch) => word,
+    let first_message = tokio::select! {
+        message = talk_to(&mut child, launch) => message,
         () = signals.next() => {
             let _ = child.kill().await;
             return Err(CliError::new(Kind::Interrupted, "interrupted before the cluster was ready"));
         }
     };
-    match word {
+
+    match first_message {
         Ok(SupervisorMessage::Ready(mut ready)) => {
             ready.ready_ms = began.elapsed().as_millis() as u64;
             Ok(*ready)

@@ -99,6 +99,7 @@ pub async fn run(args: ExportArgs, context: &mut Context) -> Result<Exit, CliErr
         (FormArg::Strimzi, false) => (ExportFormat::Strimzi, "strimzi"),
         (_, true) => return Err(CliError::usage("--data needs --to properties")),
     };
+
     let name = args.name.name(context)?;
     let (cluster_dir, state) = existing(context, &name)?;
     let holds_ports = format != ExportFormat::Strimzi && cluster_dir.is_running();
@@ -106,6 +107,7 @@ pub async fn run(args: ExportArgs, context: &mut Context) -> Result<Exit, CliErr
     let directory = std::path::absolute(&out).map_err(|error| {
         CliError::usage(format!("{} is not a valid path", out.display())).caused_by(error)
     })?;
+
     let target = directory.clone();
     let mut exported =
         with_progress(context, move |transfer| export(&cluster_dir, &state, format, &target, transfer))
@@ -113,6 +115,7 @@ pub async fn run(args: ExportArgs, context: &mut Context) -> Result<Exit, CliErr
     if holds_ports {
         exported.commands.insert(0, context.hint_target().in_command("kr dev down"));
     }
+
     exported.warnings.iter().for_each(|warning| context.warn(&format!("warning: {warning}")));
     context.show(&Report::of(vec![ExportedCluster {
         name,

@@ -54,6 +54,7 @@ pub(super) async fn wait_until_stopped(
             status = read_status(cluster), if line.is_shown() => line.show(&status, context),
         }
     }
+
     line.clear();
     context.note("shutting down; press Ctrl-C again to exit immediately");
     tokio::select! {

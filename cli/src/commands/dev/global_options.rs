@@ -76,9 +76,12 @@ fn warn(unused: &UnusedOptions, context: &mut Context) {
         ("context", "-c", global.context.is_some()),
         ("timeout", "--timeout", global.timeout.is_some()),
     ];
+
     for (name, flag, _) in given.iter().filter(|(name, _, is_set)| *is_set && unused.names.contains(name)) {
         context.warn(&format!("warning: {flag} has no effect here: {}", unused.reason));
-        if let Some(hint) = unused.hint.filter(|_| *name == "property") {
+        if *name == "property"
+            && let Some(hint) = unused.hint
+        {
             context.warn(&format!("hint: {hint}"));
         }
     }

@@ -177,6 +177,7 @@ async fn wait_for_new_cluster(
         cluster.crash().await;
         return Err(error);
     }
+
     let state = cluster.state();
     Ok(ReadyCluster {
         name: state.name.clone(),

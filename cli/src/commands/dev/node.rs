@@ -172,13 +172,15 @@ pub async fn run(command: NodeCommand, context: &mut Context) -> Result<Exit, Cl
 
 fn new_node(mut args: AddNodeArgs, context: &mut Context) -> Result<NewNode, CliError> {
     let has = |role| args.roles.contains(&role) || args.roles.contains(&RoleArg::Combined);
-    let (is_broker, is_controller) = (has(RoleArg::Broker), has(RoleArg::Controller));
+    let is_broker = has(RoleArg::Broker);
+    let is_controller = has(RoleArg::Controller);
     if args.rack.is_some() && !is_broker {
         return Err(CliError::usage("--rack has no effect here: only a broker has a rack"));
     }
     if args.set.iter().any(|set| set.node.is_some()) {
         return Err(CliError::usage("--set applies to the new node; leave out the id before the key"));
     }
+
     set_option::resolve(&mut args.set, context)?;
     note_unused_properties(&args.set, context);
     let properties = set_option::of_node(&args.set, None);

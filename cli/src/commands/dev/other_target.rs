@@ -43,15 +43,18 @@ pub(super) fn warn_of_other_target(ready: &ReadyCluster, context: &mut Context) 
 fn switch_command(ready: &ReadyCluster, next: &Config, context: &Context) -> String {
     let environment = &context.environment;
     let is_set = |name: &str| environment.var(name).is_some() || environment.is_empty(name);
+
     // A context of the project can hide the one of the cluster.
     let servers = split(&ready.bootstrap_servers);
     let is_visible = |name: &&String| {
         next.store.contexts.get(*name).is_some_and(|entry| entry.bootstrap_servers == servers)
     };
-    let usable = ready.kr_context.as_ref().filter(is_visible);
-    let Some(name) = usable.filter(|_| !is_set("KR_BOOTSTRAP") && !is_set("KR_BOOTSTRAP_SERVERS")) else {
-        return format!("eval \"$(kr dev env --name {})\"", quoted(&ready.name));
+    let has_bootstrap_variable = is_set("KR_BOOTSTRAP") || is_set("KR_BOOTSTRAP_SERVERS");
+    let name = match ready.kr_context.as_ref().filter(is_visible) {
+        Some(name) if !has_bootstrap_variable => name,
+        _ => return format!("eval \"$(kr dev env --name {})\"", quoted(&ready.name)),
     };
+
     let project =
         project::find_project_file(environment).ok().flatten().filter(|file| file.is_trusted(environment));
     let project_selects =

@@ -71,10 +71,11 @@ impl WaitArgs {
         let Some(wait) = self.wait else { return Ok(()) };
         let ready = remote.ready(ready_timeout(wait, context)).await;
         ready.map_err(|error| CliError { kind: Kind::Condition, ..remote_error(error) })?;
+
         let status = remote.status().await.map_err(remote_error)?;
         let has_faults = !status.faults.is_empty()
             || status.nodes.iter().any(|node| node.state != "running" || !node.cut_off.is_empty());
-        if let Some(partitions) = offline_partitions(&status).filter(|_| !has_faults) {
+        if !has_faults && let Some(partitions) = offline_partitions(&status) {
             let error =
                 CliError::new(Kind::Condition, format!("all nodes run, but none can lead {partitions}"));
             return Err(error.hint("see the cause with `kr partition explain`"));

@@ -109,6 +109,7 @@ async fn with_cluster(
     if let Some(files) = files {
         files.apply_until(signals.next(), cluster.cluster_dir(), &cluster.state(), context).await?;
     }
+
     let (program, arguments) =
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
     let variables = variables(cluster.cluster_dir(), &cluster.state(), args.user.as_deref(), context)?;
@@ -121,6 +122,7 @@ async fn with_cluster(
         .envs(variables)
         .env(RUN_VARIABLE, run_id(&cluster.state()))
         .kill_on_drop(true);
+
     let exit = loop {
         let exit = match command.spawn() {
             Ok(child) => wait_for_command(child, cluster, chaos.as_mut(), signals, context).await?,
@@ -131,6 +133,7 @@ async fn with_cluster(
             None => chaos.iter_mut().for_each(|chaos| chaos.note_restart(context)),
         }
     };
+
     // A killed test runner could not end its workers. Otherwise, processes that remain are wanted, such as build daemons.
     if BY_SIGNAL.contains(&exit.0) {
         end_processes(&cluster.state()).await;
@@ -154,7 +157,8 @@ async fn wait_for_command(
     context: &mut Context,
 ) -> Result<Option<Exit>, CliError> {
     let failed = |error| CliError::internal("cannot wait for the command").caused_by(error);
-    let (mut has_cluster, mut is_interrupted) = (true, false);
+    let mut has_cluster = true;
+    let mut is_interrupted = false;
     loop {
         tokio::select! {
             status = child.wait() => return Ok(Some(exit_of(status.map_err(failed)?))),

@@ -16,7 +16,9 @@ const LIST_HINT: &str = "list local clusters with `kr dev list`";
 pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<Option<String>, CliError> {
     let mut selected: Vec<(&str, String)> =
         name.map(|name| ("--name", name.to_owned())).into_iter().collect();
-    if let Some(chosen) = context.config.context.as_ref().filter(|_| context.global.context.is_some()) {
+    if context.global.context.is_some()
+        && let Some(chosen) = &context.config.context
+    {
         let cluster = cluster_of_context(&chosen.value, context).ok_or_else(|| {
             let message =
                 format!("context \"{}\" does not belong to a cluster of `kr dev`", chosen.value.name);
@@ -24,13 +26,16 @@ pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<
         })?;
         selected.push(("-c", cluster));
     }
+
     let GlobalArgs { bootstrap, bootstrap_controllers, .. } = &context.global;
     for (option, servers) in [("-b", bootstrap), ("--bootstrap-controller", bootstrap_controllers)] {
         if servers.is_empty() {
             continue;
         }
-        let (mut names, servers) = (clusters_at(servers, context)?, servers.join(","));
-        if names.iter().any(|name| selected.first().is_some_and(|(_, first)| first == name)) {
+        let mut names = clusters_at(servers, context)?;
+        let servers = servers.join(",");
+        let is_selected_already = selected.first().is_some_and(|(_, first)| names.contains(first));
+        if is_selected_already {
             continue;
         }
         if names.len() != 1 {
@@ -40,6 +45,7 @@ pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<
         }
         selected.push((option, names.remove(0)));
     }
+
     let Some((first_option, first)) = selected.first() else { return Ok(None) };
     match selected.iter().find(|(_, name)| name != first) {
         Some((option, other)) => {

@@ -124,17 +124,18 @@ fn parse_request(text: &str) -> Result<String, String> {
         Some(parts) => parts,
         None => (text, "*"),
     };
-    let (method, path) = (method.to_ascii_uppercase(), path.trim());
+    let method = method.to_ascii_uppercase();
+    let path = path.trim();
+
     let is_valid = ["*", "GET", "HEAD", "POST", "PUT", "DELETE"].contains(&method.as_str())
         && path.starts_with(['/', '*'])
         && !path.contains('?');
-    match is_valid {
-        true => Ok(format!("{method} {path}")),
-        false => {
-            Err("use a method, a path without a query, or both, such as 'POST /subjects/*/versions'"
-                .to_owned())
-        }
+    if !is_valid {
+        return Err(
+            "use a method, a path without a query, or both, such as 'POST /subjects/*/versions'".to_owned()
+        );
     }
+    Ok(format!("{method} {path}"))
 }
 
 fn parse_partitions(text: &str) -> Result<Ranges, String> {

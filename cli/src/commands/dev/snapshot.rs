@@ -233,7 +233,11 @@ async fn restore(
     let name = args.name.name(context)?;
     let cluster_dir = cluster_directory(context, &name)?;
     snapshots.open(&args.snapshot).and_then(|snapshot| snapshot.verify()).map_err(interchange_error)?;
-    let running = cluster_dir.state().ok().flatten().filter(|_| cluster_dir.is_running());
+
+    let running = match cluster_dir.state() {
+        Ok(Some(state)) if cluster_dir.is_running() => Some(state),
+        _ => None,
+    };
     if running.as_ref().is_some_and(|state| state.ephemeral) {
         let error =
             CliError::failed(format!("cannot restore cluster \"{name}\": it is deleted when it stops"));
@@ -241,16 +245,19 @@ async fn restore(
             error.hint(format!("start it with --snapshot {}, or choose another --name", args.snapshot))
         );
     }
+
     let exists = cluster_dir.holds_state();
     if exists {
         let action = format!("replace cluster \"{name}\" by snapshot \"{}\"", args.snapshot);
         ask(&action, &[all_data_in(cluster_dir.dir())], &args.confirm, context)?;
     }
+
     let mut shape = ShapeArgs { snapshot: Some(args.snapshot), ..ShapeArgs::default() };
     if let Some(state) = running {
         remote(&cluster_dir, context).down().await.map_err(remote_error)?;
         wait_until_gone(&cluster_dir, &name).await?;
-        (shape.listen, shape.advertise) = (state.listen, state.advertise);
+        shape.listen = state.listen;
+        shape.advertise = state.advertise;
     }
     let name = NameArgs { name: Some(name) };
     up::run(UpArgs { name, shape, fresh: exists, detach: true, ..UpArgs::default() }, context).await

@@ -50,6 +50,7 @@ impl Item for ClusterStatus {
             fields.extend(status.secure.clone().map(|mode| ("secure", mode)));
             fields.extend(offline_partitions(status).map(|partitions| ("offline", partitions)));
             page.fields(fields);
+
             page.gap();
             page.table(&nodes(&status.nodes));
             for node in &status.nodes {
@@ -61,6 +62,7 @@ impl Item for ClusterStatus {
                     page.line(&format!("node {} cannot reach {}", node.id, others.join(",")));
                 }
             }
+
             if !status.faults.is_empty() {
                 page.gap();
                 page.table(&faults(&status.faults));

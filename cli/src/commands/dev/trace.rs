@@ -74,10 +74,12 @@ pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliErro
         () = &mut interrupted => return Ok(Exit::INTERRUPTED),
         trace = start(&args, context) => trace?,
     };
+
     let mut time_limit = std::pin::pin!(tokio::time::sleep(args.duration.unwrap_or(Duration::MAX)));
     let mut text = (args.output == TraceFormat::Text).then(|| TraceText::new(context.is_coloured()));
     // The exit code is set when the trace is stopped. The lines up to that moment are still printed.
-    let (mut shown, mut stopped) = (0, None);
+    let mut stopped = None;
+    let mut shown = 0;
     let lost = |error| CliError::new(Kind::Unreachable, "cannot read the trace").caused_by(error);
     while args.count != Some(shown) {
         let event = tokio::select! {
@@ -102,6 +104,7 @@ pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliErro
             context.io.flush()?;
         }
     }
+
     context.io.flush()?;
     match args.count {
         Some(count) if shown < count && stopped != Some(Exit::INTERRUPTED) => {

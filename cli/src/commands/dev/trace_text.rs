@@ -32,14 +32,17 @@ impl TraceText {
     pub(super) fn line(&mut self, line: &TraceLine) -> String {
         let time = Timestamp::from_millisecond(line.timestamp_ms).unwrap_or_default();
         let time = time.to_zoned(self.zone.clone()).strftime("%H:%M:%S%.3f").to_string();
+        let time = TextStyle::Faint.paint(&time, self.is_coloured);
+
         let mut client =
             line.client_id.as_deref().filter(|id| !id.is_empty()).map_or(line.address.clone(), shortened);
         client.extend(line.user.as_deref().map(|user| format!(" ({})", shortened(user))));
         let client = escape(&client);
         self.client_width = self.client_width.max(client.chars().count().min(CLIENT_MAX_WIDTH));
+        let width = self.client_width;
+
         let version = line.version.map(|version| format!(" v{version}")).unwrap_or_default();
         let api = format!("{}{version}", line.api.as_deref().unwrap_or("-"));
-        let (width, time) = (self.client_width, TextStyle::Faint.paint(&time, self.is_coloured));
         let node = if line.node == TraceLine::REGISTRY_NODE {
             "-     ".to_owned()
         } else {
@@ -47,6 +50,7 @@ impl TraceText {
         };
         let mut text =
             format!("{time}  {node}  {client:width$}  {api:API_WIDTH$} {:>7.1} ms", line.duration_ms);
+
         let faults =
             line.faults.iter().filter(|fault| line.errors.iter().all(|error| error.rule != Some(fault.rule)));
         let faults: Vec<_> = faults.map(|fault| format!("[rule {}: {}]", fault.rule, fault.action)).collect();

@@ -109,6 +109,7 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     if let Some(container) = container {
         launch.spec = container::plan(container, launch.spec, context)?;
     }
+
     if args.detach {
         let mut ready = detach::start_supervisor(&launch, context, began).await?;
         if let Some(files) = files {
@@ -117,6 +118,7 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         }
         return announce(ready, &args, context).await;
     }
+
     remove_leftovers(context).await?;
     let mut signals = take_signals()?;
     let (mut ready, cluster) = start(&launch, &mut signals, context, began).await?;
@@ -128,6 +130,7 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         ready.users = users?;
         ready.ready_ms = began.elapsed().as_millis() as u64;
     }
+
     let announced = announce(ready, &args, context).await;
     let Some(cluster) = cluster else { return announced };
     if announced.is_err() {
