@@ -46,12 +46,14 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     if args.from == args.to {
         return Err(CliError::usage("the two groups are the same"));
     }
+
     let client = context.client().await?;
     let mut copied = offsets_of_other(&client, &args.from).await?;
     topics::check_choices(&args.topics, copied.keys(), &format!("group \"{}\"", args.from))?;
     copied.retain(|partition, _| {
         args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
     });
+
     let (found, mut failures) = changeable::find_changeable_groups(
         &client,
         std::slice::from_ref(&args.to),
@@ -61,6 +63,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     .await;
     let (mut offsets, more) = changes::offsets_of(&client, &found).await;
     failures.extend(more);
+
     let mut wanted = BTreeMap::new();
     for (group, standing) in found {
         let Some(offsets) = offsets.remove(&group) else { continue };
@@ -69,11 +72,13 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
             copied.iter().map(|(partition, committed)| (partition.clone(), position(committed))).collect();
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
+
     let (mut changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);
     for change in &mut changes {
         change.copied = copied.clone();
     }
+
     let is_new = changes.iter().all(|change| change.state.is_none());
     let words = Words {
         action: "copy offsets to",

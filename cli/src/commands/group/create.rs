@@ -57,6 +57,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     if let NewGroupType::Share = args.group_type {
         client.check_share_offsets().await?;
     }
+
     let names = [args.name.clone()];
     let (mut found, mut failures) = changeable::find_changeable_groups(&client, &names, "create", None).await;
     let mut wanted = BTreeMap::new();
@@ -77,6 +78,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         Some(_) => failures.push(exists(&args.name)),
         None => {}
     }
+
     let (changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);
     check_position(&args.to, &changes)?;

@@ -65,6 +65,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let (standing, failures) =
         changeable::find_changeable_groups(&client, &names, "delete", args.wait_empty).await;
     let (offsets, more) = changes::offsets_of(&client, &standing).await;
+
     let mut report = Report { applied: None, failures, items: Vec::new() };
     report.failures.extend(more);
     for (group, standing) in &standing {
@@ -85,6 +86,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
             }
         }
     }
+
     let deleted = |row: &GroupDeleteRow| DeletedGroup {
         group: row.group.clone(),
         group_type: standing[&row.group].group_type,

@@ -129,6 +129,7 @@ impl Item for Explanation {
                 ("Members", group.members.to_string()),
                 ("Lag", group.total.text()),
             ]);
+
             for finding in &group.findings {
                 page.gap();
                 let severity = match finding.severity {
@@ -146,6 +147,7 @@ impl Item for Explanation {
                     page.line(&format!("  -> {advice}"));
                 }
             }
+
             if group.findings.is_empty() {
                 page.gap();
                 page.line("no problems found");
@@ -169,25 +171,29 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let silent = unconfirmed::find_unconfirmed_state(&client).await.brokers;
     let mut survey = GroupSurvey::new(&client, &silent);
     let cases = survey.examine(&names, args.between).await?;
+
     let hidden = client.hidden(Listing::CommittedOffsets).await.map(|hidden| hidden.to_string());
     let connect = context.connect()?;
     let causes = causes_in_cluster(&client, connect, &cases, &survey.unread).await.unwrap_or_else(|error| {
         context.warn(&format!("warning: causes in the cluster are unknown: {error}"));
         Vec::new()
     });
+
     let mut cases: BTreeMap<String, GroupEvidence> =
         cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect();
     for case in names.iter().filter_map(|name| cases.remove(name)) {
         report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }, &causes, context));
     }
     for (id, error) in &survey.unread {
-        let (failure, group) = (Failure::of(id, error), Subject::Group(id.as_str().into()));
+        let failure = Failure::of(id, error);
+        let group = Subject::Group(id.as_str().into());
         let cause = causes
             .iter()
             .find(|cause| cause.concerns(&group))
             .map(|cause| format!("{}; see `kr explain`", cause.title));
         report.failures.push(Failure { hint: cause.or(failure.hint), ..failure });
     }
+
     let has_problem =
         report.items.iter().flat_map(|item| &item.findings).any(|f| f.severity == Severity::Problem);
     let exit = context.show(&report)?;
@@ -210,12 +216,13 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
         causes.iter().filter(|cause| cause.blocks(&second.group.id)).map(Finding::of_cause).collect();
     // The advice of the other findings would blame the members.
     let has_own_cause = listed.is_empty();
-    listed.extend(
-        findings
-            .into_iter()
-            .map(Finding::from)
-            .map(|found| Finding { advice: found.advice.filter(|_| has_own_cause), ..found }),
-    );
+    for mut finding in findings.into_iter().map(Finding::from) {
+        if !has_own_cause {
+            finding.advice = None;
+        }
+        listed.push(finding);
+    }
+
     Explanation {
         total: second.positions.iter().collect(),
         group: second.group.id,

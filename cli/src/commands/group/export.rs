@@ -79,6 +79,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
             Err(error) => report.failures.push(Failure::of(name, &error)),
         }
     }
+
     let mut exported: BTreeMap<String, Offsets> = BTreeMap::new();
     for (group, mut offsets) in successes(client.offsets_of_groups(&types).await, &mut report.failures) {
         let wants = |topic_partition: &TopicPartition| {
@@ -87,6 +88,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         offsets.retain(|topic_partition, _| wants(topic_partition));
         exported.insert(group, offsets);
     }
+
     if !args.json && context.view.format == Format::Table {
         return write_lines(context, &exported, args.pick.is_many(), &report.failures);
     }
@@ -115,7 +117,7 @@ fn write_lines(
     let lines = exported.iter().flat_map(|(group, offsets)| {
         offsets.iter().map(move |(partition, committed)| (group.as_str(), partition, committed.offset.0))
     });
-    let names = |(group, partition, _): (&str, &TopicPartition, i64)| {
+    let formula_name = |(group, partition, _): (&str, &TopicPartition, i64)| {
         [with_group.then_some(group), Some(&*partition.topic)]
             .into_iter()
             .flatten()
@@ -124,7 +126,8 @@ fn write_lines(
     };
     let escapes = with_group
         && offsets_file::needs_escaping(&Vec::from_iter(lines.clone()), context.io.stdout_is_terminal);
-    let formula = lines.clone().find_map(names).filter(|_| !escapes);
+    let formula = if escapes { None } else { lines.clone().find_map(formula_name) };
+
     let bytes = offsets_file::write_csv(lines, with_group, escapes)
         .map_err(|error| CliError::internal("cannot write the offsets").caused_by(error))?;
     // The names of topics come from a broker as well.
@@ -137,6 +140,7 @@ fn write_lines(
         context.io.print(bytes)?;
     }
     context.io.flush()?;
+
     if let Some(name) = formula {
         context.warn(&format!("warning: a spreadsheet would run the name \"{name}\" as a formula"));
         context.warn("hint: for a spreadsheet, use -o csv, which marks such names as text");

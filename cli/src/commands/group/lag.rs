@@ -268,6 +268,7 @@ fn metrics(client: &Client, groups: &[GroupLag], with_partitions: bool) -> Metri
     let seconds = |ms: i64| (ms as f64 / 1000.0).to_string();
     metrics
         .require(topics().all(|(_, topic)| topic.partitions.iter().all(|partition| partition.end.is_some())));
+
     let mut of_topics = |(name, help), value: &dyn Fn(&TopicLag) -> Option<String>| {
         let mut gauge = metrics.gauge(name, help);
         topics().for_each(|(group, topic)| {
@@ -282,10 +283,14 @@ fn metrics(client: &Client, groups: &[GroupLag], with_partitions: bool) -> Metri
         let is_exact = topic.total.lag.is_some() && topic.partitions.iter().all(|p| p.behind_ms.is_some());
         lower_bound(topic.behind_ms?, is_exact).map(seconds)
     });
+
     let mut of_partitions =
         |name: &str, help: &'static str, value: &dyn Fn(&PartitionLag) -> Option<String>| {
             let mut gauge = metrics.gauge(name, help);
-            for (group, topic) in topics().filter(|_| with_partitions) {
+            if !with_partitions {
+                return;
+            }
+            for (group, topic) in topics() {
                 for row in &topic.partitions {
                     gauge.sample(
                         &[("group", group), ("topic", &topic.topic), ("partition", &row.partition)],
@@ -309,10 +314,7 @@ async fn subscriptions(
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<String, Subscription>, CliError> {
     let (mut groups, names) = if args.pick.names.is_empty() || args.pick.is_many() {
-        let pattern = match args.pick.names.is_empty() {
-            true => Pattern::All,
-            false => args.pick.pattern(context)?,
-        };
+        let pattern = if args.pick.names.is_empty() { Pattern::All } else { args.pick.pattern(context)? };
         // All groups together read most topics.
         let topics = async {
             if args.pick.names.is_empty() && args.topics.is_empty() {
@@ -321,6 +323,7 @@ async fn subscriptions(
         };
         let (mut listed, failed) = tokio::join!(client.list_groups(), topics).0?;
         failures.extend(failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)));
+
         listed.retain(|group| pattern.matches(&group.id));
         let groups = client.subscriptions(&listed).await;
         let missing = match &pattern {
@@ -333,6 +336,7 @@ async fn subscriptions(
     } else {
         (BTreeMap::new(), args.pick.read(context).await?)
     };
+
     let described = successes(client.describe_groups(&names).await, failures);
     groups.extend(described.into_iter().map(|(name, group)| (name, Subscription::from(&group))));
     Ok(groups)
@@ -370,6 +374,7 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
     for (topic_partition, position) in positions {
         topics.entry(&topic_partition.topic).or_default().push((topic_partition, position));
     }
+
     let topic = |(topic, positions): (&str, Vec<(&TopicPartition, &Position)>)| {
         let row = |(topic_partition, position): &(&TopicPartition, &Position)| {
             partition_lag(topic_partition, position, times)
@@ -387,6 +392,7 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
             partitions,
         }
     };
+
     let topics: Vec<TopicLag> = topics.into_iter().map(topic).collect();
     GroupLag {
         group,

@@ -179,13 +179,17 @@ async fn leaderless(client: &Client) -> Option<Failure> {
     // Without the topic there are no groups. If access to it is denied, this check is impossible.
     let partitions = topic.ok()?.partitions;
     let without = partitions.iter().filter(|partition| partition.leader.is_none()).count();
+    if without == 0 {
+        return None;
+    }
+
     let all = partitions.len();
     let message = format!(
         "{without} of {all} partitions of {OFFSETS} have no leader: their groups are missing from the list"
     );
     let failure = Failure::new("COORDINATOR_NOT_AVAILABLE", OFFSETS, message)
         .hint("right after a restart, try again; otherwise see `kr partition explain`");
-    Some(failure).filter(|_| without > 0)
+    Some(failure)
 }
 
 /// Describes the groups whose state is not in the list.

@@ -98,6 +98,7 @@ async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliErr
         ))
         .hint("stop the client; a dead member leaves after its session timeout (group config)"));
     }
+
     let names = names(args, &group);
     let rows: Vec<MemberRemoveRow> = names.iter().map(|name| row(&group, name)).collect();
     let mut report = Report::of(rows);
@@ -112,6 +113,7 @@ async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliErr
         reason: args.reason.clone(),
         remaining: group.members.len().saturating_sub(names.len()),
     };
+
     let reviewed = change::review(context, removal.into()).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         report.items.retain(|row| {

@@ -83,6 +83,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         return Err(CliError::usage("specify a topic")
             .hint("use --topic TOPIC[:PARTITIONS], or --all-topics for all topics with committed offsets"));
     }
+
     let client = context.client().await?;
     let group = client.describe_group(&args.group).await?;
     let group_type = group.group_type;
@@ -90,6 +91,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         return Err(CliError::usage("offsets of a share group can only be deleted for whole topics")
             .hint("leave out the partitions"));
     }
+
     let standing = BTreeMap::from([(args.group.clone(), ChangeableGroup { group_type, state: None })]);
     let (mut found, failures) = changes::offsets_of(&client, &standing).await;
     let offsets = found.remove(&args.group).unwrap_or_default();
@@ -108,6 +110,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         offsets.into_iter().filter(|(topic_partition, _)| is_meant(topic_partition)).collect();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let mut report = Report { applied: None, failures, items };
+
     let deletions = selected
         .iter()
         .map(|(partition, committed)| OffsetEdit::new(partition.clone(), Some(committed.clone()), None));

@@ -97,13 +97,15 @@ fn items(documents: Vec<Document>) -> Vec<Entry> {
 fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
     let mut offsets = FileOffsets::new();
     for Entry { group, topic, partition, offset } in entries {
-        let (partition, offset) = (partition.0.to_string(), offset.0.to_string());
+        let partition = partition.0.to_string();
+        let offset = offset.0.to_string();
         let wrong = |reason: String| FileError::Document(format!("{topic}-{partition}: {reason}"));
         let index = index(&partition).map_err(wrong)?;
         let offset = number(&offset).ok_or_else(|| wrong(no_offset(&offset)))?;
         if group.as_deref().map(str::trim) == Some("") {
             return Err(wrong(NO_GROUP.to_owned()));
         }
+
         let topic_partition = TopicPartition::new(topic.trim(), PartitionId(index));
         if !add(&mut offsets, group, (topic_partition.clone(), offset))? {
             return Err(FileError::Document(format!("duplicate entry for {topic_partition}")));
@@ -126,6 +128,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
     if text.lines().enumerate().any(|(at, line)| at >= LINES_MAX || line.len() > LINE_BYTES_MAX) {
         return Err(FileError::TooLarge);
     }
+
     let delimiter = delimiter(text);
     // Tables for the terminal are aligned with a varying number of blanks.
     let aligned = delimiter.is_none().then(|| {
@@ -143,6 +146,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
     };
     let header =
         records().position(|record| record.is_ok_and(|record| Columns::named(&trimmed(&record)).is_some()));
+
     let mut offsets = FileOffsets::new();
     let mut named = None;
     for (at, record) in records().enumerate() {
@@ -150,6 +154,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         let line = record.position().map_or(0, csv::Position::line);
         let wrong = |reason: String| FileError::Line { line, reason };
         let fields = trimmed(record);
+
         if let Some(columns) = Columns::named(&fields) {
             named = Some(columns);
             continue;
@@ -160,6 +165,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         if is_separator_of_excel || is_title || fields.iter().all(|field| field.is_empty()) {
             continue;
         }
+
         let columns = named.or_else(|| Columns::counted(&fields)).ok_or_else(|| {
             wrong("expected 3 columns (topic,partition,offset) or 4 (group first)".to_owned())
         })?;
@@ -167,6 +173,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         let index = index(field(columns.partition)).map_err(wrong)?;
         let offset = field(columns.offset);
         let offset = number(offset).ok_or_else(|| wrong(no_offset(offset)))?;
+
         // Names are escaped only in files with a header.
         let name = |text: &str| match named {
             Some(_) => names::from_line(spreadsheet::original(text)),
@@ -180,6 +187,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         if group.as_deref() == Some("") {
             return Err(wrong(NO_GROUP.to_owned()));
         }
+
         if !add(&mut offsets, group, (topic_partition.clone(), offset))? {
             return Err(wrong(format!("duplicate entry for {topic_partition}")));
         }
@@ -291,7 +299,8 @@ pub fn write_csv<'a>(
     escapes: bool,
 ) -> Result<Vec<u8>, csv::Error> {
     let offsets: Vec<_> = offsets.into_iter().collect();
-    let groups = offsets.iter().map(|(group, ..)| *group).filter(|_| with_group);
+    let written = if with_group { &offsets[..] } else { &[] };
+    let groups = written.iter().map(|(group, ..)| *group);
     // A file that starts with a brace would be taken for JSON.
     let is_like_json = groups.clone().next().is_some_and(|group| group.starts_with('{'));
     let style = if is_like_json { csv::QuoteStyle::NonNumeric } else { quote_style(groups) };
@@ -299,10 +308,12 @@ pub fn write_csv<'a>(
     if escapes {
         writer.write_record(["group", "topic", "partition", "offset"])?;
     }
+
     for (group, topic_partition, offset) in offsets {
         let escaped = escapes.then(|| spreadsheet::as_text(&names::to_line(group)).into_owned());
         let group = escaped.as_deref().unwrap_or(group);
-        let (partition, offset) = (topic_partition.partition.0.to_string(), offset.to_string());
+        let partition = topic_partition.partition.0.to_string();
+        let offset = offset.to_string();
         let fields = [group, &*topic_partition.topic, &partition, &offset];
         writer.write_record(if with_group { &fields[..] } else { &fields[1..] })?;
     }

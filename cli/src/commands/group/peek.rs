@@ -113,6 +113,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     let is_for_people =
         context.io.stdout_is_terminal && matches!(context.view.format, Format::Table | Format::Wide);
     let mut decoder = RecordDecoder::new(args.schemas.decoder_options(flags, is_for_people, context).await?);
+
     let client = context.client().await?;
     let mut report = Report::default();
     let committed = committed(&client, args, &mut report.failures).await?;
@@ -123,6 +124,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         ))
         .hint("list its offsets with `kr group describe`"));
     }
+
     let partitions: ConsumedPartitions =
         committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
     let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
@@ -141,12 +143,14 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
                 {end}; auto.offset.reset decides where the group continues"
             ));
         }
+
         let from = at.saturating_sub(args.before.into()).max(start.0);
         let until = at.saturating_add(args.after.into()).min(end.0);
         if from < until {
             spans.push(OffsetRange { topic_partition, from: Offset(from), until: Some(Offset(until)) });
         }
     }
+
     let records = read(&client, spans, &mut report.failures).await?;
     let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
     if undecoded.count > 0 && decoder.outage().is_none() {
@@ -156,6 +160,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     if decoder.has_skipped_frames() && !args.raw && context.config.has_registry() {
         context.note("hint: values start with a schema id; use --decode to show their fields");
     }
+
     let exit = context.show(&report)?;
     if report.items.iter().any(|row| row.next) {
         let explain = format!("kr group explain {}", operand(&args.group));
@@ -224,7 +229,8 @@ async fn add_rows(
     decoder: &mut RecordDecoder,
     report: &mut Report<NextRecordRow>,
 ) -> Undecoded {
-    let (mut undecoded, mut continued) = (Undecoded::default(), BTreeSet::new());
+    let mut undecoded = Undecoded::default();
+    let mut continued = BTreeSet::new();
     for record in records {
         let view = record.borrow();
         while let Some(schema) = decoder.missing(&view, Fields::BOTH) {
@@ -234,6 +240,7 @@ async fn add_rows(
         }
         let decoded = decoder.decode(&view, Fields::BOTH);
         undecoded.add(&view, decoded);
+
         let partition = TopicPartition::new(record.topic.clone(), record.partition);
         let done = record.offset.0 < committed.get(&partition).copied().unwrap_or(0);
         report.items.push(NextRecordRow {

@@ -123,7 +123,8 @@ pub async fn run(args: &TopologyArgs, context: &mut Context) -> Result<Exit, Cli
 }
 
 fn of_another_type(group: &GroupDescription) -> Failure {
-    let (id, kind) = (&group.id, group.group_type.name());
+    let id = &group.id;
+    let kind = group.group_type.name();
     let message = format!("cannot show the topology of group \"{id}\": it is a {kind} group");
     Failure::new("INVALID", id, message)
         .hint("only groups of Kafka Streams with group.protocol=streams report their topology")

@@ -252,6 +252,7 @@ fn offset_rows(group: &GroupDescription, positions: &Positions) -> Vec<OffsetRow
             owners.entry(topic_partition).or_default().push(member);
         }
     }
+
     let number = |offset: Option<Offset>| offset.map(|offset| offset.0);
     let row = |(topic_partition, position): (&TopicPartition, &Position)| {
         let committed = position.committed.as_ref();
@@ -273,6 +274,7 @@ fn offset_rows(group: &GroupDescription, positions: &Positions) -> Vec<OffsetRow
             host: owner.map(|member| member.host.clone()),
         }
     };
+
     let is_listed = |(topic_partition, position): &(&TopicPartition, &Position)| {
         position.committed.is_some() || owners.contains_key(topic_partition)
     };

@@ -108,18 +108,20 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
         return Err(CliError::usage("specify a topic")
             .hint("use --topic TOPIC[:PARTITIONS], or --all-topics for all topics with committed offsets"));
     }
+
     let file = read_file(&target, context)?;
-    let names = match named_in(file.as_ref()).filter(|_| args.pick.names.is_empty() && !args.pick.is_many()) {
-        Some(names) => names,
-        None if file.is_some() && args.pick.names.is_empty() && !args.pick.is_many() => {
-            return Err(CliError::usage("specify a group: the file has no column for it"));
-        }
-        None => args.pick.read(context).await?,
+    let has_group_selection = !args.pick.names.is_empty() || args.pick.is_many();
+    let names = if file.is_some() && !has_group_selection {
+        named_in(file.as_ref())
+            .ok_or_else(|| CliError::usage("specify a group: the file has no column for it"))?
+    } else {
+        args.pick.read(context).await?
     };
     if let Some(file) = &file {
         check_groups(file, &names, &args.to)?;
         note_unused_groups(file, &names, context);
     }
+
     let client = context.client().await?;
     let source = source(&client, target, file).await?;
     source.check_choices(&args.topics.topics)?;
@@ -130,6 +132,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     failures.extend(more);
     let (changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);
+
     check_position(&args.to, &changes)?;
     warn_of_new_groups(&client, &changes, context).await;
     if changes.is_empty() && failures.is_empty() {
