@@ -46,7 +46,9 @@ fn broker_access(files: &Files, context: &mut Context) -> BrokerAccess {
             .warn("warning: a script cannot use --sasl-password-stdin; set KR_SASL_PASSWORD when you run it");
     }
     let command_config = lasting_path(context.global.command_config.clone().as_deref(), context);
-    let (global, config) = (&context.global, &context.config);
+    let global = &context.global;
+    let config = &context.config;
+
     // The current context and the environment may select another cluster, on which the script must never wait.
     let is_typed = global.context.is_some()
         || matches!(config.bootstrap.source, ValueSource::Flag(_) | ValueSource::File(_));
@@ -56,11 +58,12 @@ fn broker_access(files: &Files, context: &mut Context) -> BrokerAccess {
         *key == "security.protocol"
             && (is_this_cluster || !matches!(value.source, ValueSource::Context { .. }))
     });
+
     let file = global.config.iter().map(|path| format!("--config={}", path.display()));
     let properties = global.properties.iter().flat_map(|property| ["-X".to_owned(), property.clone()]);
     let tunnel = global.tunnel_options().map(|option| format!("{}={}", option.flag, option.value));
     BrokerAccess {
-        context: config.context_name().filter(|_| is_this_cluster).map(str::to_owned),
+        context: if is_this_cluster { config.context_name().map(str::to_owned) } else { None },
         command_config,
         options: file.chain(properties).chain(tunnel).collect(),
         bootstrap: if is_this_cluster { config.bootstrap.value.clone() } else { Vec::new() },

@@ -150,6 +150,7 @@ impl Brief {
         let exported = dump
             .filter(|dump| dump.taken_ms > 0)
             .and_then(|dump| Timestamp::from_millisecond(dump.taken_ms).ok());
+
         Self {
             cluster_id: inputs.model().and_then(|model| model.cluster_id.clone()?.ok()),
             source: dump.map(|dump| dump.from.clone()),
@@ -183,6 +184,7 @@ impl Brief {
             ("size", self.size.as_ref().map_or_else(unknown, ClusterSize::describe)),
             ("duration", self.duration()),
         ]);
+
         page.gap();
         page.line(match self.obstacle {
             None => "READY: nothing that was examined stands in the way",
@@ -193,6 +195,7 @@ impl Brief {
             }
             Some(missing @ (Obstacle::UnknownRelease | Obstacle::UnknownHosts)) => missing.advice(),
         });
+
         let of_severity = |severity| self.risks.iter().filter(move |risk| risk.severity == severity);
         write_risks(
             "Problems to solve first",
@@ -201,6 +204,7 @@ impl Brief {
         );
         write_risks("Risks", of_severity(Severity::Warning), page);
         write_risks("Problems that the team has accepted", self.accepted.iter(), page);
+
         page.heading("Steps and the way back");
         let rows: Vec<_> =
             STEPS.iter().map(|(phase, work, back)| (*work, self.minutes_of(*phase), *back)).collect();
@@ -213,6 +217,7 @@ impl Brief {
             ],
         ));
         page.line("Step 4 cannot be undone.");
+
         self.write_availability(page);
         if !self.not_examined.is_empty() {
             page.heading("Not examined");
@@ -330,10 +335,12 @@ fn stopped_topics(verdict: &Verdict) -> Vec<StoppedTopic> {
 fn risks<'a>(findings: impl Iterator<Item = &'a Finding>) -> Vec<Risk> {
     let mut risks: BTreeMap<&str, Risk> = BTreeMap::new();
     for finding in findings {
-        let (check, severity) = (finding.check, finding.severity());
+        let check = finding.check;
+        let severity = finding.severity();
         let new = Risk { check: check.id, severity, title: check.title, fix: finding.fix(), count: 0 };
         let risk = risks.entry(check.id).or_insert(new);
-        (risk.severity, risk.count) = (risk.severity.max(severity), risk.count + 1);
+        risk.severity = risk.severity.max(severity);
+        risk.count += 1;
     }
     risks.into_values().collect()
 }

@@ -17,6 +17,7 @@ pub(super) async fn request_all(client: &Client) -> Result<BrokerMetadata, Error
     let cluster = client.describe_cluster().await?;
     let topics = client.list_topics().await?;
     let mut reported = BrokerMetadata { cluster_id: cluster.cluster_id, ..BrokerMetadata::default() };
+
     let mut targets: Vec<ConfigTarget> =
         cluster.brokers.iter().map(|broker| ConfigTarget::Broker(broker.id)).collect();
     targets.push(ConfigTarget::BrokerDefault);
@@ -28,6 +29,7 @@ pub(super) async fn request_all(client: &Client) -> Result<BrokerMetadata, Error
         reported.may_hide_topics = true;
         reported.missing.push(hidden.to_string());
     }
+
     for targets in targets.chunks(CONFIGS_AT_ONCE) {
         for (target, entries) in client.describe_all_configs(targets, ConfigDetail::default()).await? {
             match entries {
@@ -38,6 +40,7 @@ pub(super) async fn request_all(client: &Client) -> Result<BrokerMetadata, Error
             }
         }
     }
+
     reported.quotas = response_or_gap("quotas", client.list_quotas().await, &mut reported.missing);
     reported.acls = match client.list_acls(&AclFilter::default()).await {
         // Without an authorizer there are no ACLs, and those in the log are ignored.

@@ -103,12 +103,14 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         let rows = args.selected().map(MigrationCheckRow::from).chain(progress.map(MigrationCheckRow::from));
         return context.show(&Report::of(rows.collect()));
     }
+
     let mut inputs = args.inputs.read(context).await?;
     inputs.use_live_properties(context);
     // O01 describes the planned state of the earlier phases, so it must be asked for.
     inputs.is_finalizing =
         !args.only.is_empty() || args.phase.is_some_and(|phase| Step::Finalize <= phase.into());
     let verdict = inputs.verdict_of(&args.selected().collect::<Vec<_>>(), None);
+
     for target in &args.report {
         let results = CheckResult::all(args.selected(), &verdict);
         target.write(&match target.form {
@@ -116,6 +118,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
             _ => report::markdown(&results),
         })?;
     }
+
     let found = Finding::worst_first(verdict.findings.iter());
     let exit = context.show(&Report::of(found))?;
     note_skipped(&verdict, context);
@@ -123,6 +126,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         note_assumptions(&inputs, context);
         note_route(&inputs.route(), context);
     }
+
     let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();
     if fails {
         inputs.suggest_repair_of_sample(context);

@@ -102,8 +102,12 @@ impl ChangedSetting {
     pub(super) fn of(change: &config::Change, mask: &Mask) -> Self {
         let shown =
             |value: &Option<String>| value.as_ref().map(|value| mask.value(&change.key, value).into_owned());
-        let (before, after) = (shown(&change.before), shown(&change.after));
-        Self { key: change.key.clone(), before, after, why: change.why }
+        Self {
+            key: change.key.clone(),
+            before: shown(&change.before),
+            after: shown(&change.after),
+            why: change.why,
+        }
     }
 }
 
@@ -194,10 +198,12 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     let jaas = args.properties.jaas_files(args.source.zookeeper.zk_jaas.as_deref())?;
     let options =
         args.layout.options(&args.target, &settings, args.layout.voters.clone(), model.as_ref(), jaas);
+
     let made = create_files(&args.properties.read(context)?, &options, &mask)?;
     if let Some(directory) = &args.out {
         write_files(directory, &made)?;
     }
+
     let rows = made.files.iter().map(|file| GeneratedConfig::of(file, &mask)).collect();
     let exit = context.show(&Report::of(rows))?;
     if made.is_proposed {
@@ -207,6 +213,7 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     for missing in &made.missing {
         context.warn(&format!("warning: add manually {missing}"));
     }
+
     let zookeeper = source.as_ref().map(|source| &source.tree).zip(model.as_ref());
     let facts =
         Facts { zookeeper, jaas: &options.jaas, ..Facts::new(&settings, Timestamp::now().as_millisecond()) };
@@ -216,6 +223,7 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
             "dynamic configs were not read: specify ZooKeeper if brokers have dynamic listeners or secrets",
         );
     }
+
     match &args.out {
         Some(directory) => context.note(&format!(
             "{} written to {}",

@@ -106,6 +106,7 @@ impl DryRun {
             (Outcome::Waits(stop), _) => (End::Waits, Some(stop.clone())),
             (Outcome::Aborts(stop), _) => (End::Aborts, Some(stop.clone())),
         };
+
         let part = |part: fn(&NodeProblem) -> &String| stop.as_ref().map(|stop| part(stop).clone());
         let record_types = conversion.counts();
         Self {
@@ -152,20 +153,20 @@ impl Item for DryRun {
 
     fn write(items: &[Self], page: &mut Page) {
         for run in items {
-            let (records, batches) = (run.records.to_string(), run.batches.to_string());
-            let zxid = format!("0x{:x}", run.zxid);
             page.fields([
                 ("migration", run.sentence()),
-                ("records", records),
-                ("batches", batches),
-                ("as of zxid", zxid),
+                ("records", run.records.to_string()),
+                ("batches", run.batches.to_string()),
+                ("as of zxid", format!("0x{:x}", run.zxid)),
             ]);
+
             let table = Table::of_items(
                 &run.record_types.iter().collect::<Vec<_>>(),
                 &[("RECORD TYPE", |(name, _)| Cell::text(name)), ("COUNT", |(_, count)| Cell::number(count))],
             );
             page.gap();
             page.table_or(&table, "no records");
+
             write_findings("Solve first", run.blockers.iter(), page);
             if !run.warnings.is_empty() {
                 page.heading("Skipped or guessed");

@@ -112,7 +112,8 @@ struct FindingRow<'a> {
 
 impl<'a> FindingRow<'a> {
     fn merge(findings: impl Iterator<Item = &'a Finding>) -> Vec<Self> {
-        let (mut rows, mut positions) = (Vec::<Self>::new(), BTreeMap::new());
+        let mut rows: Vec<Self> = Vec::new();
+        let mut positions = BTreeMap::new();
         for finding in findings {
             let at = *positions
                 .entry((finding.check, finding.severity, &finding.evidence, finding.fix))
@@ -155,6 +156,7 @@ impl Item for Finding {
             *count += 1;
             *count <= SHOWN
         });
+
         let has_problems = shown.iter().any(|row| row.first.severity > Severity::Information);
         let table = Table::of_items(
             &shown,
@@ -172,6 +174,7 @@ impl Item for Finding {
             page.gap();
             page.line(NO_PROBLEMS);
         }
+
         let waived = items.iter().filter(|finding| finding.waived.is_some()).count();
         if waived > 0 {
             page.line(&format!("{waived} more are accepted by waivers; show them with -o json"));
@@ -179,6 +182,7 @@ impl Item for Finding {
         for (check, count) in counts.iter().filter(|(_, count)| **count > SHOWN) {
             page.line(&format!("{check}: {} more; show them with -o json", count - SHOWN));
         }
+
         if !fixes.is_empty() {
             page.heading("What to do");
         }

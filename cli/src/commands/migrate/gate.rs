@@ -136,7 +136,7 @@ impl GateArgs {
         if let Some(node) = self.node.as_ref().filter(|node| !goal.changes(node)) {
             return Err(CliError::usage(format!("the step {name} does not change {node}")));
         }
-        if !self.without.is_empty() && !goal.is_rollback() || self.without.iter().any(is_znode) {
+        if (!self.without.is_empty() && !goal.is_rollback()) || self.without.iter().any(is_znode) {
             return Err(CliError::usage("--without applies only to brokers and controllers in a rollback"));
         }
         if self.is_unsafe && !matches!(goal, Goal::DualWrite | Goal::Final | Goal::Handover) {
@@ -149,8 +149,14 @@ impl GateArgs {
                 "--fail-on does not apply: findings do not close the gate {name}"
             )));
         }
-        let (subject, without) = (self.node.clone(), self.without.clone());
-        Ok(Request { goal, subject, fail_on: self.fail_on, without, is_unsafe: self.is_unsafe })
+
+        Ok(Request {
+            goal,
+            subject: self.node.clone(),
+            fail_on: self.fail_on,
+            without: self.without.clone(),
+            is_unsafe: self.is_unsafe,
+        })
     }
 }
 
@@ -200,6 +206,7 @@ impl Item for Gate {
                 ],
             );
             page.table(&table);
+
             let closing = |closes: bool| {
                 gate.findings
                     .iter()
@@ -212,6 +219,7 @@ impl Item for Gate {
                 page.heading("Impossible after the first controller without this flag becomes active");
                 gate.impossible_afterwards.iter().for_each(|what| page.line(what));
             }
+
             page.gap();
             if gate.is_go && gate.lacks_properties {
                 page.line("The configuration of the nodes was not checked: add --properties.");
@@ -248,6 +256,7 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
     let request = args.request(goal)?;
     let mut inputs = args.inputs.read_without_cluster_state(context).await?;
     inputs.is_finalizing = goal == Goal::Final;
+
     let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
     // No leaders are elected during the handover, so its changes do not wait for all of ZooKeeper to be read.
     let mut facts = match (goal, &request.subject) {
@@ -261,20 +270,28 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
     if let Some(outage) = outage {
         return Err(outage);
     }
+
     let assessment = assess(&facts);
     let mut decision = phase::gate(&facts, &assessment, &request);
     if decision.conditions.iter().any(Condition::needs_comparison) {
         facts.comparison = compare(args, &facts, context).await;
         decision = phase::gate(&facts, &assessment, &request);
     }
-    let (is_go, is_done) = (decision.answer == Answer::Go, decision.answer == Answer::Done);
+    let is_go = decision.answer == Answer::Go;
+    let is_done = decision.answer == Answer::Done;
+
     let controller = facts.zookeeper.as_ref().and_then(|zookeeper| zookeeper.controller());
     let active_controller =
         controller.filter(|controller| controller.is_kraft()).map(|controller| controller.id);
     let mut verdict = decision.verdict(&request);
-    if let (true, Goal::Final, None, Some(id)) = (is_go, goal, &request.subject, active_controller) {
+    if is_go
+        && goal == Goal::Final
+        && request.subject.is_none()
+        && let Some(id) = active_controller
+    {
         verdict = format!("{verdict}, {id} last: it is the active controller");
     }
+
     let checks = facts.verdict.as_ref().zip(goal.last_step());
     let findings =
         checks.iter().flat_map(|(checks, last)| checks.at_least(args.fail_on.min(Severity::Error), *last));

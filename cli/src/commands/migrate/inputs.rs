@@ -211,10 +211,12 @@ impl InputArgs {
             None if self.uses_embedded_sample => sample::brokers(),
             None => self.properties.read(context)?,
         };
+
         let mut settings = self.target.settings(&self.source, context)?;
         if let ([only], None) = (&encoder_secrets(&properties, None)[..], &settings.password_secret) {
             settings.password_secret = Some(only.clone());
         }
+
         Ok(Inputs {
             settings,
             properties,
@@ -371,7 +373,8 @@ impl Inputs {
 
     /// Returns the reasons why the folder is out of date, including those that the cluster shows.
     fn outdated(&self, open: &OpenFolder, now: Option<&Files>) -> Vec<Symptom> {
-        let (stored, mut found) = (&open.folder.stored, open.outdated.clone());
+        let stored = &open.folder.stored;
+        let mut found = open.outdated.clone();
         let Some(model) = self.model() else { return found };
         found.extend(brokers_without_files(model, &open.files));
         if is_before_migration(model) && fingerprints(&open.sources) == stored.sources {

@@ -131,9 +131,9 @@ impl MetadataArgs {
             kept.facts = Some(facts.clone());
             return Ok(facts);
         }
-        let log = match self.client(context)?.filter(|_| self.is_live()) {
-            None => self.read(None, context).await?,
-            Some(client) => {
+
+        let log = match self.client(context)? {
+            Some(client) if self.is_live() => {
                 let copy = client.copy_metadata_log(None).await?;
                 let leader = client.metadata_leader().await?;
                 let last = copy.batches.last().map(|batch| (batch.end, batch.epoch));
@@ -143,7 +143,9 @@ impl MetadataArgs {
                 kept.tail = Some(LiveLog { client, leader, follow });
                 of_copy(&copy)?
             }
+            _ => self.read(None, context).await?,
         };
+
         let facts = LogFacts::of(&log);
         kept.facts = Some(facts.clone());
         Ok(facts)
@@ -153,8 +155,7 @@ impl MetadataArgs {
     async fn follow(&self, facts: &mut LogFacts, kept: &mut CachedLog) -> bool {
         let new_batches = match (&self.metadata_dir, &mut kept.tail) {
             (Some(path), _) => {
-                let (end, epoch) = (Offset(facts.end), LeaderEpoch(facts.epoch));
-                MetadataLog::open_after(path, end, epoch).ok().flatten()
+                MetadataLog::open_after(path, Offset(facts.end), LeaderEpoch(facts.epoch)).ok().flatten()
             }
             (None, Some(tail)) => match tail.new_batches().await {
                 Some(batches) if batches.is_empty() => return true,
@@ -163,7 +164,10 @@ impl MetadataArgs {
             },
             (None, None) => None,
         };
-        new_batches.map(|log| facts.follow(&log)).is_some()
+
+        let Some(log) = new_batches else { return false };
+        facts.follow(&log);
+        true
     }
 
     /// Returns the id of the cluster from the file next to the log's directory, or from the controllers. `None` if it

@@ -73,11 +73,12 @@ pub(super) async fn add_settings(
     if targets.is_empty() {
         return;
     }
+
     let detail = ConfigDetail { keys, synonyms: true, ..ConfigDetail::default() };
     for described in client.describe_all_configs(&targets, detail).await.unwrap_or_default() {
         let (ConfigTarget::Broker(id), Ok(entries)) = described else { continue };
         let Some(node) = nodes.iter_mut().find(|node| node.id == Some(id)) else { continue };
-        node.running = running_config(node.name(), &entries).filter(|_| keys.is_none());
+        node.running = if keys.is_none() { running_config(node.name(), &entries) } else { None };
         // A KRaft broker reports a protocol version that it does not use.
         if node.mode() == Mode::ZooKeeper {
             node.settings =

@@ -97,10 +97,12 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
     if args.properties.jaas_words().next().is_some() {
         return Err(CliError::usage("--jaas does not apply after the migration"));
     }
+
     let settings = Settings::default();
     let mut properties = args.properties.read(context)?;
     let evidence = Evidence::gather(&args.evidence, context).await?;
     let nodes = request_nodes(context).await?;
+
     // The operator now edits the files on the machines, and no longer those in the folder.
     let running = nodes
         .iter()
@@ -109,6 +111,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
     for file in &args.final_files {
         properties.push(running.clone().find(|own| own.node_id() == file.node_id()).unwrap_or(file).clone());
     }
+
     let is_alone =
         !args.metadata.is_given() && properties.is_empty() && evidence.is_empty() && nodes.is_empty();
     let source =
@@ -122,6 +125,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         source => source.transpose()?,
     };
+
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let facts = Facts {
         zookeeper: source.as_ref().map(|source| &source.tree).zip(model.as_ref()),
@@ -130,6 +134,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         nodes: &nodes,
         ..evidence.facts(&settings, Timestamp::now().as_millisecond())
     };
+
     let mut rows = left(&facts);
     if context.view.format.is_for_people() {
         rows = merged(rows);

@@ -321,7 +321,9 @@ fn node_files(
     let settings = target.settings(source, context)?;
     let jaas = properties.jaas_files(source.zookeeper.zk_jaas.as_deref())?;
     let config = options.layout.options(target, &settings, options.layout.voters.clone(), model, jaas);
-    let (sources, is_prepared) = (properties.read(context), folder.node_files().next().is_some());
+    let sources = properties.read(context);
+
+    let is_prepared = folder.node_files().next().is_some();
     // After the clean-up, only the absence of brokers shows that ZooKeeper is no longer used.
     let is_abandoned = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());
     if is_prepared && (is_abandoned || has_begun(sources.as_deref().unwrap_or_default(), model)) {
@@ -333,6 +335,7 @@ fn node_files(
         let originals = of_stages(&folder.phase_files()?, &[Stage::Rollback, Stage::Controllers]);
         return Ok((create_files(&originals, &config, &Mask::default())?, true));
     }
+
     let sources = sources?;
     let files = create_files(&sources, &config, &Mask::default())?;
     write_node_files(folder, &files)?;

@@ -148,19 +148,21 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
     if kafka.is_some() {
         systems.extend([System::Kraft, System::ZooKeeper]);
     }
+
     let mut signals =
         Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let mut rows = Vec::new();
     for system in systems {
-        let mut cluster = match kafka.as_ref().filter(|_| system != System::KrDev) {
-            Some(kafka) => {
+        let mut cluster = match &kafka {
+            Some(kafka) if system != System::KrDev => {
                 TestCluster::kafka(kafka, system == System::Kraft, args.port).map_err(rehearsal_error)?
             }
-            None => {
+            _ => {
                 let spec = Spec { layout: Some(Layout::Separate), ..Spec::default() };
                 TestCluster::Dev(start_temporary(spec, context).await?)
             }
         };
+
         let options = Options { name: system.name(), rounds: args.rounds, partitions: args.partitions };
         let measured = tokio::select! {
             measured = measure(&mut cluster, options, |progress| context.note(progress)) => measured.map_err(rehearsal_error),
@@ -169,6 +171,7 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
         cluster.end().await;
         rows.splice(0..0, measured?.map(|(killed, rounds)| Recovery::of(system, killed, &rounds)));
     }
+
     let exit = context.show(&Report::of(rows))?;
     if args.kafka.is_none() {
         context.note("to measure Kafka with ZooKeeper and KRaft too, specify a Kafka 3.9 distribution with --kafka DIR");

@@ -109,6 +109,7 @@ pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
     let fails = |result: &CheckResult| {
         result.findings.iter().any(|finding| finding.waived.is_none() && finding.severity >= fail_on)
     };
+
     let mut text =
         String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"kr migrate check\">\n");
     for (name, of_group) in groups(results) {
@@ -120,6 +121,7 @@ pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
             xml(name),
             of_group.len()
         );
+
         for result in of_group {
             let check = result.check;
             let _ = write!(text, "    <testcase classname=\"{}\" name=\"{}\"", check.id, xml(check.title));

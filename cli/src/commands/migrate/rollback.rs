@@ -154,6 +154,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let log = args.metadata.read_if_given(context).await?;
+
     let from = match (from, &model) {
         (Some(from), _) => Stage::from(*from),
         (None, Some(model)) => reached(model, log.as_ref()).ok_or_else(|| {
@@ -166,11 +167,12 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
             );
         }
     };
-    let (voters, mask) = (options.controllers(&args.metadata, context).await?, Mask::default());
+
+    let voters = options.controllers(&args.metadata, context).await?;
     let settings = args.target.settings(&args.source, context)?;
     let jaas = args.properties.jaas_files(args.source.zookeeper.zk_jaas.as_deref())?;
     let config = options.layout.options(&args.target, &settings, voters, model.as_ref(), jaas);
-    let mut files = create_files(&args.properties.read(context)?, &config, &mask)?;
+    let mut files = create_files(&args.properties.read(context)?, &config, &Mask::default())?;
     if files.is_proposed && from != Stage::Finalize {
         return Err(CliError::usage("cannot determine the hosts of the controllers").hint(
             "specify them with --voters ID@HOST:PORT,..., the directory of their files with --files DIR, or running ones \
@@ -178,6 +180,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         ));
     }
     options.adopt_written(&mut files)?;
+
     let access = AccessArgs { source: &args.source, target: &args.target, metadata: &args.metadata };
     let cluster = Cluster {
         files: &files,
@@ -192,6 +195,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         CliError::new(Kind::Condition, impossible.to_string())
             .hint("a backup of ZooKeeper does not contain later changes")
     })?;
+
     match log.as_ref().zip(model.as_ref()) {
         Some((log, model)) => {
             let lost = only_in_kraft(log, model, &args.target.settings(&args.source, context)?);

@@ -77,6 +77,7 @@ impl RunbookArgs {
         if !self.layout.voters.is_empty() {
             return Ok(self.layout.voters.clone());
         }
+
         let files = fs::read_dir(self.folder(Stage::Controllers))
             .into_iter()
             .flatten()
@@ -90,6 +91,7 @@ impl RunbookArgs {
         if let Some(voters) = lists.into_iter().find(|voters| !voters.is_empty()) {
             return Ok(voters);
         }
+
         let Some(client) = metadata.client(context)? else { return Ok(Vec::new()) };
         let quorum = tokio::time::timeout(client.patience(NODE_WAIT), client.describe_quorum())
             .await

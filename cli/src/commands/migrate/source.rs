@@ -109,6 +109,7 @@ impl SourceArgs {
         } else {
             (self.files(context)?, Vec::new())
         };
+
         if source.tree.get("/brokers").is_none() {
             let error = CliError::failed(format!("there is no Kafka cluster in {}", source.from));
             let hint = match &neighbours[..] {
@@ -122,6 +123,7 @@ impl SourceArgs {
             };
             return Err(error.hint(hint));
         }
+
         let unreadable = source.tree.unreadable();
         if !unreadable.is_empty() {
             let some: Vec<&str> = unreadable.iter().take(SHOWN).map(String::as_str).collect();

@@ -88,21 +88,24 @@ impl<'a> StateReader<'a> {
 
     async fn read(&mut self, context: &mut Context, depth: Depth) -> Result<(Facts, CompleteData), CliError> {
         // The files may belong to a different cluster, so the current context is not used with them.
-        let has_files = self.source.has_tree() && !self.source.is_live()
-            || self.metadata.is_given() && !self.metadata.is_live();
+        let has_zookeeper_files = self.source.has_tree() && !self.source.is_live();
+        let has_log_files = self.metadata.is_given() && !self.metadata.is_live();
+        let has_files = has_zookeeper_files || has_log_files;
         let has_brokers =
-            context.config.names_cluster() || !has_files && !context.config.bootstrap.source.is_default();
+            context.config.names_cluster() || (!has_files && !context.config.bootstrap.source.is_default());
         if !self.source.has_tree() && !self.metadata.is_given() && !has_brokers {
             context.config.check()?;
             return Err(CliError::usage("specify what to check")
                 .hint("use --zookeeper HOST:PORT, -b HOST:PORT for a broker, or --controllers"));
         }
+
         let mut facts = Facts::default();
         // Read ZooKeeper first, so that the log is at least as recent.
         let mut whole = CompleteData {
             zookeeper: self.read_zookeeper(context, depth, &mut facts).await?,
             ..CompleteData::default()
         };
+
         let mut quorum = match self.metadata.client(context)? {
             Some(client) => Some(controllers(&client).await),
             None => None,
@@ -121,6 +124,7 @@ impl<'a> StateReader<'a> {
         } else if self.metadata.is_given() {
             whole.log = self.read_log(context, depth, &mut facts).await?;
         }
+
         if has_brokers {
             self.query_brokers(context, &mut facts, whole.cluster(), depth).await?;
         }
@@ -128,8 +132,9 @@ impl<'a> StateReader<'a> {
             facts.quorum = Some(quorum);
             facts.nodes.extend(nodes);
         }
+
         let is_live = self.source.is_live()
-            || self.metadata.is_live() && facts.log.is_some()
+            || (self.metadata.is_live() && facts.log.is_some())
             || facts.nodes.iter().any(|node| node.seen.is_ok());
         facts.now_ms = if is_live { Timestamp::now().as_millisecond() } else { newest_ms(&facts) };
         Ok((facts, whole))
@@ -145,6 +150,7 @@ impl<'a> StateReader<'a> {
         if !self.source.has_tree() {
             return Ok(None);
         }
+
         let read = match depth {
             Depth::PhaseOnly => self
                 .source
@@ -153,6 +159,7 @@ impl<'a> StateReader<'a> {
                 .map(|tree| Dump { tree, ..Dump::default() }),
             Depth::Everything => self.source.tree(context).await,
         };
+
         match read {
             Ok(dump) => {
                 let model = Model::read(&dump.tree);
@@ -208,6 +215,7 @@ impl<'a> StateReader<'a> {
             Ok(client) => brokers(&client, depth, context).await.map_err(CliError::from),
             Err(error) => Err(error),
         };
+
         match responses {
             Ok(responses) => {
                 if let (Some(ours), Some(theirs)) = (cluster, &responses.cluster)
@@ -221,7 +229,8 @@ impl<'a> StateReader<'a> {
                         "the brokers were set by {source}; select a broker of {ours} with -b HOST:PORT"
                     )));
                 }
-                (facts.nodes, facts.health) = (responses.nodes, responses.health);
+                facts.nodes = responses.nodes;
+                facts.health = responses.health;
             }
             Err(error) if error.kind == Kind::Unreachable => {
                 let address = context.config.bootstrap.value.join(",");
@@ -304,6 +313,7 @@ async fn controllers(client: &Client) -> (Quorum, Vec<Node>) {
     let mut nodes = nodes::versions(client, given).await;
     let mut seen = Quorum::default();
     let refused = |why: &str| format!("the controllers refused the request: {why}");
+
     // A rollback asks while all controllers are stopped and no leaders are elected, so it must not wait for them.
     if nodes.iter().all(|node| node.seen.is_err()) {
         let refusing = nodes.iter().find(|node| node.is_refusing);
@@ -330,6 +340,7 @@ async fn controllers(client: &Client) -> (Quorum, Vec<Node>) {
             Ok(Err(_)) | Err(_) => {}
         }
     }
+
     (seen, nodes.into_iter().map(|node| Node { is_controller: true, ..node }).collect())
 }
 

@@ -138,6 +138,7 @@ impl Status {
             }
             _ => phase.meaning(),
         };
+
         let in_folder = inputs.folder.as_ref().zip(assessment.next_goal);
         let script_step = in_folder.map(|(open, goal)| script_step(&open.folder.path, goal));
         let route = facts.verdict.as_ref().map(|_| inputs.route());
@@ -151,6 +152,7 @@ impl Status {
             RoutePosition::Migration | RoutePosition::Done => false,
         });
         let upgrade = is_upgrade_next.then(|| "follow the route below".to_owned());
+
         let last_step = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
         let skipped =
             facts.verdict.as_ref().zip(last_step).map(|(verdict, last)| SkippedChecks::of(verdict, last));
@@ -187,6 +189,7 @@ impl Status {
             ("brokers missing", or_none(comma_separated(&self.brokers_to_come))),
             ("dual write", or_none(dual_write)),
         ]);
+
         for trouble in &self.troubles {
             page.gap();
             write_trouble(trouble, page);
@@ -196,6 +199,7 @@ impl Status {
             page.gap();
             page.table(&nodes(&self.nodes));
         }
+
         page.heading("Seen");
         self.evidence.iter().for_each(|line| page.line(line));
         SkippedChecks::write(&self.skipped, page);
@@ -275,9 +279,12 @@ async fn show_once(
     let assessment = assess(&facts);
     let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]))?;
     // After the migration, ZooKeeper is stopped as planned.
-    if let Some(outage) = reader.outage.take().filter(|_| !inputs.facts().is_migration_over()) {
+    if let Some(outage) = reader.outage.take()
+        && !inputs.facts().is_migration_over()
+    {
         return Err(outage);
     }
+
     let is_troubled = assessment.troubles.iter().any(|trouble| trouble.urgency < Urgency::Notice);
     Ok(if is_troubled { Exit::CONDITION } else { exit })
 }
@@ -304,6 +311,7 @@ async fn wait_for_phase(
         if is_in_phase && unmet_condition.is_none() {
             return context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]));
         }
+
         // There may be no controller for a moment during a failover, so an alarm must occur twice.
         let is_alarm = alarms().any(|alarm| !alarm.is_broker_down());
         let is_aborted = std::mem::replace(&mut was_alarm, is_alarm) && is_alarm;
@@ -314,13 +322,19 @@ async fn wait_for_phase(
             if is_aborted {
                 return Ok(Exit::CONDITION);
             }
-            return Err(timeout_error(wanted, wait_timeout, unmet_condition.filter(|_| is_in_phase)));
+            let unmet_condition = if is_in_phase { unmet_condition } else { None };
+            return Err(timeout_error(wanted, wait_timeout, unmet_condition));
         }
-        let explains = is_in_phase || reader.outage.is_some() || alarms().next().is_some();
+
+        let shows_condition = is_in_phase || reader.outage.is_some() || alarms().next().is_some();
         let awaits_controllers = wanted > Phase::ZooKeeper && assessment.phase == Some(Phase::ZooKeeper);
-        let next = unmet_condition.filter(|_| explains);
-        let next = next.or_else(|| silent_controller(&facts).filter(|_| awaits_controllers));
-        let next = next.unwrap_or_else(|| assessment.next.clone());
+        let next = if shows_condition && let Some(condition) = unmet_condition {
+            condition
+        } else if awaits_controllers && let Some(controller) = silent_controller(&facts) {
+            controller
+        } else {
+            assessment.next.clone()
+        };
         context.note(&format!("{}; {next}", name(assessment.phase)));
         tokio::time::sleep(interval).await;
     }

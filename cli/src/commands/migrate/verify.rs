@@ -309,6 +309,7 @@ async fn compare(
     let model = Model::read(&source.tree);
     let cut = verify::cut(&model).map_err(failed)?;
     let log = sides.metadata.read(Some(cut.offset + 1), context).await?;
+
     let mut comparison = verify::verify(&model, &log, &settings, mask).map_err(failed)?;
     comparison
         .open
@@ -318,6 +319,7 @@ async fn compare(
             .open
             .push("ZooKeeper changed during the read, so the result may be inconsistent".to_owned());
     }
+
     let behind = log.end - (cut.offset + 1);
     let is_final = LogFacts::of(&log).committed() == Some(Migration::Post);
     if is_final {
@@ -325,6 +327,7 @@ async fn compare(
             "the migration is finalized: ZooKeeper does not contain the changes of the last {behind} offsets"
         ));
     }
+
     let controllers = sides.metadata.cluster_id(context).await?;
     comparison.with_cluster(&model, controllers.as_deref());
     if nodes::is_named(context) {
@@ -357,6 +360,7 @@ fn verification(state: ComparisonState) -> Verification {
         (true, false) => Verdict::Incomplete,
         (true, true) => Verdict::Equal,
     };
+
     let of_zookeeper = |verify::Difference { kind, name, field, other, kraft }| Difference {
         kind,
         name,
@@ -371,6 +375,7 @@ fn verification(state: ComparisonState) -> Verification {
         brokers: other,
         kraft,
     };
+
     let remedy = (!differences.is_empty() && !state.is_final).then_some(verify::REPAIR);
     let broker_remedy = brokers.iter().any(|row| row.kind == "broker config").then_some(NOT_APPLIED);
     Verification {

@@ -46,7 +46,9 @@ pub(super) fn read(path: &Path, context: &mut Context) -> Result<Vec<Waiver>, Cl
         .map_err(|error| wrong("cannot be read".to_owned()).caused_by(error))?;
     let file: WaiverFile =
         toml_edit::de::from_str(&text).map_err(|error| wrong(error.message().to_owned()))?;
-    let (mut waivers, today) = (Vec::new(), Zoned::now().date());
+
+    let mut waivers = Vec::new();
+    let today = Zoned::now().date();
     for entry in file.waivers {
         let id = &entry.id;
         if PROGRESS_CHECKS.iter().any(|check| check.id.eq_ignore_ascii_case(id)) {
@@ -61,6 +63,7 @@ pub(super) fn read(path: &Path, context: &mut Context) -> Result<Vec<Waiver>, Cl
         if entry.reason.trim().is_empty() {
             return Err(wrong(format!("the waiver of {id} has no reason")));
         }
+
         let parse = |subject: &str| {
             Pattern::new(subject)
                 .map_err(|error| wrong(format!("{subject:?} is not a valid pattern")).caused_by(error))
@@ -77,7 +80,9 @@ pub(super) fn read(path: &Path, context: &mut Context) -> Result<Vec<Waiver>, Cl
 impl WaiverEntry {
     fn last_day(&self) -> Option<Date> {
         let date = self.until.as_ref()?.date?;
-        let (month, day) = (i8::try_from(date.month).ok()?, i8::try_from(date.day).ok()?);
-        Date::new(i16::try_from(date.year).ok()?, month, day).ok()
+        let year = i16::try_from(date.year).ok()?;
+        let month = i8::try_from(date.month).ok()?;
+        let day = i8::try_from(date.day).ok()?;
+        Date::new(year, month, day).ok()
     }
 }

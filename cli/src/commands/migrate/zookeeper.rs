@@ -125,6 +125,7 @@ impl ZooKeeperArgs {
     ) -> Result<kr_client::Options, CliError> {
         let mut options = kr_client::Options { tunnel: context.tunnel()?, ..Default::default() };
         let wrong = |error| CliError::new(Kind::Config, "cannot set up TLS for ZooKeeper").caused_by(error);
+
         let mut is_tls = false;
         for (key, value) in config.into_iter().flat_map(Properties::entries) {
             let Some(key) = key.strip_prefix("zookeeper.") else { continue };
@@ -140,6 +141,7 @@ impl ZooKeeperArgs {
                 _ => {}
             }
         }
+
         let files = [
             ("ssl.truststore.location", &self.zk_tls_ca),
             ("ssl.certificate.location", &self.zk_tls_cert),
@@ -150,6 +152,7 @@ impl ZooKeeperArgs {
             is_tls = true;
             options.set_property(key, &file.display().to_string()).map_err(wrong)?;
         }
+
         if is_tls {
             options.security.set_protocol(SecurityProtocol::Ssl);
         }
@@ -169,6 +172,7 @@ fn login(path: &Path, environment: &Environment) -> Result<Login, CliError> {
         jaas::section(&text, name).ok_or_else(|| failed(format!("section \"{name}\" is missing")))?;
     let invalid = |why| failed(format!("section \"{name}\": {why}"));
     let entry = jaas::parse(&section).map_err(invalid)?;
+
     let option = |option: &str| {
         let value = entry.option(option).map(str::to_owned);
         value.ok_or_else(|| failed(format!("section \"{name}\" has no {option}")))
@@ -216,12 +220,15 @@ pub fn secret(option: &str, reference: &str, context: &mut Context) -> Result<Se
 /// Reads everything below the chroot and shows the progress.
 pub async fn read(args: &ZooKeeperArgs, context: &mut Context) -> Result<Reading, CliError> {
     let mut zookeeper = args.reader(context)?;
-    let (mut shown, limit) = (ReadProgress::new(context), args.zk_in_flight);
+    let mut shown = ReadProgress::new(context);
+    let limit = args.zk_in_flight;
     let reading = zookeeper.tree(|progress| shown.update(progress, limit, context)).await;
     shown.end();
     let reading = reading.map_err(failed)?;
     zookeeper.close().await;
-    let (nodes, seconds) = (HumanCount(reading.tree.len() as u64), reading.took.as_secs_f64());
+
+    let nodes = HumanCount(reading.tree.len() as u64);
+    let seconds = reading.took.as_secs_f64();
     context.note(&format!(
         "read {nodes} nodes from ZooKeeper at {} in {seconds:.1} s, with up to {limit} concurrent requests, as of zxid 0x{:x}",
         reading.server, reading.zxid,
@@ -237,6 +244,7 @@ pub fn failed(error: ZooKeeperError) -> CliError {
         ZooKeeperError::Denied { .. } => Kind::Denied,
         ZooKeeperError::Refused { .. } | ZooKeeperError::Walk { .. } => Kind::Failed,
     };
+
     let hint = match &error {
         ZooKeeperError::Connect(
             cause @ kr_client::Error::Security { source: SecurityError::Kerberos { kind, .. }, .. },
@@ -262,6 +270,7 @@ pub fn failed(error: ZooKeeperError) -> CliError {
         ZooKeeperError::Walk { .. } => Some("the chroot is the part after the first / in zookeeper.connect"),
         _ => None,
     };
+
     let failed = CliError::new(kind, "cannot read ZooKeeper").caused_by(error);
     hint.into_iter().fold(failed, |failed, hint| failed.hint(hint))
 }

@@ -155,6 +155,7 @@ impl FolderArg {
             let message = format!("--{name} cannot be used with a folder, which has the files of the nodes");
             return Err(CliError::usage(message).hint("change them with `kr migrate prepare`"));
         }
+
         if folder.stored.is_sample {
             if reach == Reach::Cluster {
                 let error =
@@ -164,11 +165,14 @@ impl FolderArg {
                 );
             }
             sample::select(self.typed.names(), context)?;
-        } else if let ([export], false) = (folder.stored.options.get("zk-dump"), self.typed.has_source()) {
+        } else if !self.typed.has_source()
+            && let [export] = folder.stored.options.get("zk-dump")
+        {
             context.note(&format!(
                 "note: ZooKeeper is read from the export {export}; use --zookeeper for its current state"
             ));
         }
+
         let options = folder.resolve(&self.typed, reach, context)?;
         if let Some(first) = options.inputs.open_folder.iter().flat_map(|open| &open.outdated).next() {
             context
@@ -242,7 +246,8 @@ impl Folder {
     ) -> Result<FolderOptions, CliError> {
         let Stored { options, addresses, .. } = &self.stored;
         let given = options.overridden_by(typed);
-        let uses_ensemble = given.has_ensemble() || reach == Reach::Cluster && !given.has_source();
+        let uses_ensemble = given.has_ensemble() || (reach == Reach::Cluster && !given.has_source());
+
         let mut addresses = addresses.clone();
         if given.has_source() {
             addresses.remove("zookeeper");
@@ -253,12 +258,14 @@ impl Folder {
         if !given.get("bootstrap-controller").is_empty() {
             addresses.remove("bootstrap-server");
         }
+
         let mut values = options.clone();
         if uses_ensemble || given.has_brokers() {
             // Unlike a single broker, all of them together are reachable during a restart.
             values = addresses.overridden_by(options);
             values.set("bootstrap-server", addresses.get("bootstrap-server").first().map(String::as_str));
         }
+
         let mut resolved = values.overridden_by(typed).parse()?;
         select_brokers(&resolved.global, context)?;
         if self.stored.is_sample {

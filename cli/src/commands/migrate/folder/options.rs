@@ -131,7 +131,9 @@ impl OptionValues {
     ///
     /// Returns a usage error for a secret, or for a pipe in place of a file.
     pub fn lasting(&self, environment: &Environment) -> Result<Self, CliError> {
-        let (command, base) = (FolderOptions::command(), PathBase { environment, beside: None });
+        let command = FolderOptions::command();
+        let base = PathBase { environment, beside: None };
+
         let mut lasting = self.clone();
         for (name, values) in &mut lasting.0 {
             let arg = command.get_arguments().find(|arg| arg.get_long() == Some(name));

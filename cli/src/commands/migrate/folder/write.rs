@@ -26,8 +26,10 @@ impl Folder {
     /// Returns an error if the file cannot be read or written.
     pub fn write(&mut self, name: &str, content: &[u8]) -> Result<(), CliError> {
         let path = self.path.join(name);
-        let (new, existing) = (fingerprint(content), fingerprint_of(&path)?);
+        let new = fingerprint(content);
+        let existing = fingerprint_of(&path)?;
         let recorded = self.stored.files.insert(name.to_owned(), new.clone());
+
         if existing.is_none() || existing == recorded || existing.as_ref() == Some(&new) {
             write(&path, content)
         } else if recorded == Some(new) {

@@ -21,6 +21,7 @@ pub(super) async fn run(
     let (_, model) = inputs.require_zookeeper()?;
     let verdict = args.judge(&inputs, context);
     note_skipped(&verdict, context);
+
     let mut conversion = convert(model, &inputs.settings);
     if let Outcome::Aborts(stop) | Outcome::Waits(stop) = &conversion.outcome {
         let message = format!("Kafka cannot migrate this cluster: {} {}", stop.path, stop.why);
@@ -35,6 +36,7 @@ pub(super) async fn run(
             removed.join(", ")
         ));
     }
+
     let cluster_id = model.cluster_id.clone().and_then(Result::ok);
     let directory = tempfile::tempdir().map_err(|error| {
         CliError::failed("cannot create a temporary directory for the metadata").caused_by(error)
@@ -43,6 +45,7 @@ pub(super) async fn run(
     // The snapshot contains the credentials of users.
     secrets::write_private(&metadata, rehearsal::snapshot(&conversion, model, &inputs.settings))
         .map_err(|error| CliError::failed(format!("cannot write {}", metadata.display())).caused_by(error))?;
+
     // Free the memory before the cluster starts in this process.
     drop((inputs, conversion));
     context.note("note: users, ACLs and quotas are stored and shown, but not enforced");

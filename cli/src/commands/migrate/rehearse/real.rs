@@ -18,6 +18,7 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
     if args.port == Some(0) {
         return Err(CliError::usage("--port 0 cannot be used with --kafka: specify the first port"));
     }
+
     let inputs = args.inputs.read(context).await?;
     let (dump, model) = inputs.require_zookeeper()?;
     let verdict = args.judge(&inputs, context);
@@ -26,6 +27,7 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
         let message = "cannot rehearse: the nodes have no login for the controller listener";
         return Err(CliError::new(Kind::Condition, message).hint(finding.fix()));
     }
+
     let files: Vec<_> = inputs.properties.iter().map(|node| inputs.jaas.with_logins(node)).collect();
     let isolation =
         if args.no_namespace { Isolation::Shared("--no-namespace".to_owned()) } else { Isolation::detect() };
@@ -50,12 +52,14 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
         verdict: &verdict,
     })
     .map_err(rehearsal_error)?;
+
     context.note(&rehearsal.describe());
     context.note(&format!("protection: {}", isolation.describe()));
     let result = tokio::select! {
         result = rehearsal.run(|progress| context.note(progress)) => result.map_err(rehearsal_error)?,
         () = signals.next() => return Err(CliError::new(Kind::Interrupted, "interrupted")),
     };
+
     let has_passed = result.is_done() && verdict.blockers(Step::Kraft).next().is_none();
     let item = report::Rehearsal::new(result, rehearsal.replacements(), &isolation, &verdict);
     drop(rehearsal);

@@ -79,7 +79,7 @@ impl From<StepReport> for Step {
         let real = log_errors.iter().filter(|error| error.harmless.is_none());
         let real_errors: Vec<String> = real.map(|error| error.message.clone()).collect();
         Self {
-            cause: real_errors.first().filter(|_| failure.is_some()).cloned(),
+            cause: if failure.is_some() { real_errors.first().cloned() } else { None },
             real_errors,
             script,
             step,
