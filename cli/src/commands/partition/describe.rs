@@ -72,12 +72,14 @@ impl Item for PartitionDescription {
             item.replica_states.iter().map(move |replica| (name.clone(), replica))
         });
         page.table_or(&table(rows), "no partitions");
+
         if items.iter().any(|item| item.leader_epochs.is_some()) {
             page.gap();
             page.table_or(&epoch_table(items), "no leader epochs: the partition has no records yet");
         } else {
             page.csv_rows(items.iter().flat_map(|item| {
-                let (topic, partition) = (item.topic.as_str(), item.partition.partition);
+                let topic = item.topic.as_str();
+                let partition = item.partition.partition;
                 item.replica_states.iter().map(move |replica| ReplicaLine { topic, partition, replica })
             }));
         }
@@ -153,10 +155,12 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
         return Err(CliError::usage("specify a partition")
             .hint("use TOPIC-NUMBER, or -t TOPIC for all its partitions"));
     }
+
     let client = context.client().await?;
     let mut report = Report::default();
     let named = args.selection.find(&client, &mut report.failures).await?;
     let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
+
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
     warn_of(&silence.doubts, context);
     let (reassignments, ends, eligible, mut replicas) = tokio::join!(
@@ -166,6 +170,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
         observe::replicas(&client, &named.topics, &named.partitions, &silence.brokers),
     );
     let eligible = eligible.ok().flatten();
+
     let row = |topic_partition: &TopicPartition| {
         let partition = named.partition(topic_partition)?;
         Some(PartitionDescription {
@@ -176,6 +181,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
         })
     };
     report.items = named.partitions.iter().filter_map(row).collect();
+
     if args.epochs {
         for item in &mut report.items {
             let topic_partition =

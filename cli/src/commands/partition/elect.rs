@@ -105,6 +105,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     let client = context.client().await?;
     let mut report = Report::default();
     let named = select_partitions(args, context, &client, &mut report.failures).await?;
+
     let mut pending = Vec::new();
     for topic_partition in &named.partitions {
         let Some(partition) = named.partition(topic_partition) else { continue };
@@ -120,15 +121,15 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
             }
             ExpectedResult::Elects(leader) => {
                 pending.push(topic_partition.clone());
-
                 report.items.push(row(topic_partition, before, leader, ElectionOutcome::Planned));
             }
             ExpectedResult::Cannot => report.failures.push(election_failure(election, topic_partition)),
         }
     }
+
     let moves =
         if args.unclean { most_complete_first(&client, &named.topics, &pending).await } else { Vec::new() };
-    let mut known: BTreeMap<String, _> =
+    let mut known_leaders: BTreeMap<String, _> =
         moves.iter().map(|one| (one.partition.to_string(), Some(one.to[0].0))).collect();
     let mut changes = Vec::from_iter((!moves.is_empty()).then(|| Change::from(moves)));
     changes.push(Change::ElectLeaders(election, pending.clone()));
@@ -138,9 +139,10 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         Intent { changes, targets: Some(Vec::from_iter(topics)), ..Intent::default() },
     )
     .await?;
+
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        let (needless, is_sent) =
-            (sent.accept(ErrorCode::ELECTION_NOT_NEEDED), sent.steps == reviewed.intent().changes.len());
+        let needless = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
+        let is_sent = sent.steps == reviewed.intent().changes.len();
         report.items.retain_mut(|row| {
             let target =
                 Target::Partition(TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)));
@@ -151,17 +153,17 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
                     ElectionOutcome::Elected
                 };
             }
-            row.outcome == ElectionOutcome::Unchanged || is_sent && sent.is_made(&target)
+            row.outcome == ElectionOutcome::Unchanged || (is_sent && sent.is_made(&target))
         });
     })
     .await?;
+
     if !args.change.dry_run && !pending.is_empty() {
-        known = leaders(&client, &pending.into_iter().collect()).await;
+        known_leaders = leaders(&client, &pending.into_iter().collect()).await;
     }
-    report
-        .items
-        .iter_mut()
-        .for_each(|row| row.leader = known.get(&row.name()).copied().unwrap_or(row.leader));
+    for row in &mut report.items {
+        row.leader = known_leaders.get(&row.name()).copied().unwrap_or(row.leader);
+    }
     context.show(&report)
 }
 

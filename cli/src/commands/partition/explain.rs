@@ -88,6 +88,7 @@ published!(PartitionExplanation, "partition explain");
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let mut report = Report::default();
+
     // A broker that is cut off from the controllers keeps reporting its last ISRs.
     client.catch_up(&[]).await;
     let mut all = client.list_topics().await?;
@@ -96,9 +97,11 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     }
     let added = kr_collect::added_replicas(&client, &all).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
-    let named = match args.selection.is_empty() {
-        true => unhealthy_partitions(&all, &added, &silence.brokers, context),
-        false => args.selection.find(&client, &mut report.failures).await?,
+
+    let named = if args.selection.is_empty() {
+        unhealthy_partitions(&all, &added, &silence.brokers, context)
+    } else {
+        args.selection.find(&client, &mut report.failures).await?
     };
     if args.selection.is_empty() && named.partitions.is_empty() {
         // An empty list would claim that all partitions are healthy.
@@ -107,31 +110,36 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         return context.show(&report);
     }
     warn_of(&silence.doubts, context);
-    if !named.partitions.is_empty() {
-        let silent = &silence.brokers;
-        let topics = named.topics.iter().map(|topic| topic.name.clone()).collect();
-        let Reading { facts, gaps, .. } =
-            Reading::of(&client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
-        if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
-            context.warn(&format!("warning: hanging transactions are unknown: {}", failure.message));
-        }
-        let causes = diagnose(&facts);
-        let began = Instant::now();
-        let before = observe::replicas(&client, &named.topics, &named.partitions, silent).await;
-        tokio::time::sleep(args.interval).await;
-        client.options().deadline.extend(args.interval);
-        // Leaders and ISRs may have changed between the two requests, so use the newer state.
-        let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
-        let again = successes(client.describe_topics(&names).await?, &mut report.failures);
-        let topics: Vec<Topic> = again.into_iter().map(|(_, topic)| topic).collect();
-        let now = observe::replicas(&client, &topics, &named.partitions, silent).await;
-        let between = began.elapsed();
-        for partition in &named.partitions {
-            report.items.extend(
-                without_replicas(partition, &topics)
-                    .or_else(|| row(partition, [&before, &now], between, &facts, &causes)),
-            );
-        }
+    if named.partitions.is_empty() {
+        return context.show(&report);
+    }
+
+    let topics = named.topics.iter().map(|topic| topic.name.clone()).collect();
+    let Reading { facts, gaps, .. } =
+        Reading::of(&client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
+    if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
+        context.warn(&format!("warning: hanging transactions are unknown: {}", failure.message));
+    }
+    let causes = diagnose(&facts);
+
+    let silent = &silence.brokers;
+    let began = Instant::now();
+    let before = observe::replicas(&client, &named.topics, &named.partitions, silent).await;
+    tokio::time::sleep(args.interval).await;
+    client.options().deadline.extend(args.interval);
+
+    // Leaders and ISRs may have changed between the two requests, so use the newer state.
+    let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
+    let again = successes(client.describe_topics(&names).await?, &mut report.failures);
+    let topics: Vec<Topic> = again.into_iter().map(|(_, topic)| topic).collect();
+    let now = observe::replicas(&client, &topics, &named.partitions, silent).await;
+    let between = began.elapsed();
+
+    for partition in &named.partitions {
+        report.items.extend(
+            without_replicas(partition, &topics)
+                .or_else(|| row(partition, [&before, &now], between, &facts, &causes)),
+        );
     }
     context.show(&report)
 }
@@ -157,18 +165,19 @@ fn unhealthy_partitions(
 ) -> SelectedPartitions {
     let mut named = SelectedPartitions::default();
     for topic in topics {
-        let is_ill = topic.partitions.iter().filter(|partition| {
+        let unhealthy = topic.partitions.iter().filter(|partition| {
             let replication = Replication::of(partition, added.of(&topic.name, partition.id));
             let has_silent_replica = partition.isr.iter().any(|node| silent.contains(node));
             partition.leader.is_none() || replication.is_under_replicated() || has_silent_replica
         });
-        let partitions = is_ill.map(|partition| TopicPartition::new(topic.name.as_str(), partition.id));
+        let partitions = unhealthy.map(|partition| TopicPartition::new(topic.name.as_str(), partition.id));
         let before = named.partitions.len();
         named.partitions.extend(partitions);
         if named.partitions.len() > before {
             named.topics.push(topic.clone());
         }
     }
+
     if named.partitions.len() > EXPLAINED_MAX {
         context.note(&format!(
             "{} partitions have problems; only the first {EXPLAINED_MAX} are explained",
@@ -210,7 +219,7 @@ fn row(
         replicas.iter().find(|replica| replica.broker == broker)?.end_offset
     };
     let leader = now.iter().find(|replica| replica.leader).map(|leader| NodeId(leader.broker));
-    let twice = |replica: &ReplicaRow| ReplicaObservations {
+    let observations = |replica: &ReplicaRow| ReplicaObservations {
         now: replica.clone(),
         end_before: end_before(replica.broker),
         throttle: if replica.in_sync {
@@ -219,13 +228,12 @@ fn row(
             cluster.replica_throttle(topic_partition, NodeId(replica.broker), leader)
         },
     };
-    let (subject, moving) = (
-        Subject::Partition(topic_partition.clone()),
-        cluster.under_way.as_ref().and_then(|all| all.get(topic_partition)),
-    );
+
+    let subject = Subject::Partition(topic_partition.clone());
+    let moving = cluster.under_way.as_ref().and_then(|all| all.get(topic_partition));
     let facts = PartitionEvidence {
         name: topic_partition.to_string(),
-        replicas: now.iter().map(twice).collect(),
+        replicas: now.iter().map(observations).collect(),
         between,
         min_isr: cluster
             .topics
@@ -244,6 +252,7 @@ fn row(
             .cloned()
             .collect(),
     };
+
     Some(PartitionExplanation {
         topic: topic_partition.topic.to_string(),
         partition: topic_partition.partition.0,

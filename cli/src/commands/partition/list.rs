@@ -70,6 +70,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let all: Vec<&Topic> = topics.iter().collect();
     let facts = HealthFacts::look_up(&client, &all, args.health.needs_min_isr()).await;
     report.failures.extend(facts.unjudged.clone());
+
     let mut wanted = Vec::new();
     for topic in &topics {
         let name: Arc<str> = topic.name.as_str().into();
@@ -83,6 +84,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
             }
         }
     }
+
     let partitions: Vec<TopicPartition> =
         wanted.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
     // Only a replica outside the ISR can be eligible. One other partition shows whether the cluster reports them at all.
@@ -91,6 +93,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     names.dedup();
     let (ends, eligible) = tokio::join!(Ends::of(&client, &partitions), client.eligible_replicas(&names));
     let eligible = eligible.ok().flatten();
+
     let row = |(topic_partition, partition): &(TopicPartition, &Partition)| PartitionListRow {
         topic: topic_partition.topic.to_string(),
         partition: PartitionRow::of(
@@ -103,15 +106,16 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     };
     report.items = wanted.iter().map(row).collect();
     if let Some(sample) = eligible.iter().flat_map(|all| all.values()).next() {
-        for (PartitionListRow { partition: row, .. }, _) in
-            report.items.iter_mut().zip(&wanted).filter(|(_, (_, at))| is_in_sync(at))
-        {
+        let in_sync =
+            report.items.iter_mut().zip(&wanted).filter(|(_, (_, partition))| is_in_sync(partition));
+        for (PartitionListRow { partition: row, .. }, _) in in_sync {
             row.eligible_leader_replicas =
                 row.eligible_leader_replicas.take().or(sample.eligible.as_ref().map(|_| Vec::new()));
             row.last_known_eligible =
                 row.last_known_eligible.take().or(sample.last_known.as_ref().map(|_| Vec::new()));
         }
     }
+
     if !args.health.wants_all() {
         report.failures.extend(unconfirmed::doubts(&client).await);
     } else {

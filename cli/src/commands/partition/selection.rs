@@ -63,6 +63,7 @@ impl PartitionSelection {
             })
         };
         let wanted = self.partition_names.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+
         let mut names: Vec<&str> = wanted.iter().map(|topic_partition| &*topic_partition.topic).collect();
         names.extend(self.topics.iter().map(String::as_str));
         names.sort_unstable();
@@ -70,6 +71,7 @@ impl PartitionSelection {
         let mut named = SelectedPartitions::default();
         let topics = successes(client.describe_topics(&names).await?, failures);
         named.topics = topics.into_iter().map(|(_, topic)| topic).collect();
+
         for topic_partition in wanted {
             let Some(topic) = named.topic(&topic_partition.topic) else { continue };
             match topic.partition(topic_partition.partition) {
@@ -77,6 +79,7 @@ impl PartitionSelection {
                 None => failures.push(unknown_partition(&topic_partition, topic.partitions.len())),
             }
         }
+
         let whole: BTreeSet<&String> = self.topics.iter().collect();
         let whole = named.topics.iter().filter(|topic| whole.contains(&topic.name));
         failures.extend(whole.clone().filter_map(|topic| self.partitions.as_ref()?.missing(topic)));

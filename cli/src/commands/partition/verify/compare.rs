@@ -72,28 +72,30 @@ pub fn compare(leader: &[BatchRow], copies: &BTreeMap<i32, Vec<BatchRow>>) -> Co
     let Some(reach) = ends.map(|marks| marks.last().map(|mark| mark.last_offset)).min().flatten() else {
         return ComparisonResult::default();
     };
+
     let within = |marks: &[BatchRow]| {
         marks.iter().filter(|mark| mark.base_offset <= reach).copied().collect::<Vec<_>>()
     };
+    // A batch beyond the common end may be missing in some copies.
+    let reaches_past = |mark: Option<&BatchRow>| mark.is_some_and(|mark| mark.last_offset > reach);
+    let differs = |one: Option<&BatchRow>, other: Option<&BatchRow>| {
+        one != other && !reaches_past(one) && !reaches_past(other)
+    };
+
     let expected = within(leader);
     let mut compared = ComparisonResult::default();
     for (broker, marks) in copies {
         let copy = within(marks);
         let longer = expected.len().max(copy.len());
-        let at = (0..longer).find(|at| {
-            expected.get(*at) != copy.get(*at) && {
-                // A batch beyond the common end may be missing in some copies.
-                let reaches_past =
-                    |mark: Option<&BatchRow>| mark.is_some_and(|mark| mark.last_offset > reach);
-                !(reaches_past(expected.get(*at)) || reaches_past(copy.get(*at)))
-            }
-        });
-        if let Some(at) = at {
-            let (leader, replica) = (expected.get(at).copied(), copy.get(at).copied());
+        let first_difference = (0..longer).find(|at| differs(expected.get(*at), copy.get(*at)));
+        if let Some(at) = first_difference {
+            let leader = expected.get(at).copied();
+            let replica = copy.get(at).copied();
             let offset = leader.iter().chain(&replica).map(|mark| mark.base_offset).min().unwrap_or(reach);
             compared.differences.push(BatchDifferenceRow { broker: *broker, offset, leader, replica });
         }
     }
+
     let whole = expected.iter().filter(|mark| mark.last_offset <= reach);
     compared.batches = whole.clone().count() as u64;
     compared.bytes = whole.map(|mark| mark.bytes as u64).sum();

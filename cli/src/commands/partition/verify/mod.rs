@@ -114,6 +114,7 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
         return Err(CliError::usage("specify a partition")
             .hint("use TOPIC-NUMBER, or -t TOPIC for all its partitions"));
     }
+
     let client = context.client().await?;
     client.catch_up(&[]).await;
     let mut report = Report { failures: Vec::from_iter(unconfirmed::outdated(&client)), ..Report::default() };
@@ -122,6 +123,7 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
         unconfirmed::find_unconfirmed_state(&client).await;
     warn_of(&wrong_brokers, context);
     let live = &client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>() - &silent;
+
     let topics: BTreeMap<&str, &Topic> =
         named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
     let partition = |topic_partition: &TopicPartition| {
@@ -138,25 +140,24 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
         .collect();
     let ends = Ends::of(&client, &led).await;
     let policies = cleanup_policies(&client, &named.topics).await;
+
     // The sizes serve only the progress bar, which is not worth the wait for a silent broker.
-    let sized: Vec<&Topic> = topics.values().copied().filter(|_| silent.is_empty()).collect();
+    let sized: Vec<&Topic> = if silent.is_empty() { topics.values().copied().collect() } else { Vec::new() };
     let (bytes, _) = ReplicaBytes::of(&client, &sized).await;
     let total =
         led.iter().filter_map(|topic_partition| bytes.get(leader(topic_partition)?, topic_partition)).sum();
     let mut progress = context.start_progress(total, "comparing replicas");
+
     let mut done = 0;
     for topic_partition in &named.partitions {
-        let Some(job) =
-            partition(topic_partition).and_then(|found| job(topic_partition, found, &live, &ends, args.last))
-        else {
-            report.failures.push(not_compared(
-                topic_partition,
-                partition(topic_partition).and_then(|found| found.leader),
-            ));
+        let found = partition(topic_partition);
+        let Some(job) = found.and_then(|found| job(topic_partition, found, &live, &ends, args.last)) else {
+            report.failures.push(not_compared(topic_partition, found.and_then(|found| found.leader)));
             continue;
         };
-        let mut row =
-            job.row(policies.get(&*topic_partition.topic).is_some_and(|policy| policy.contains("compact")));
+
+        let policy = policies.get(&*topic_partition.topic);
+        let mut row = job.row(policy.is_some_and(|policy| policy.contains("compact")));
         let outcome =
             job.compare(&client, &mut row, |bytes| progress.set(done + bytes, &mut context.io)).await;
         done += row.bytes;
@@ -166,6 +167,7 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
         }
     }
     progress.finish();
+
     let is_different = |row: &&PartitionVerifyRow| !row.same && !row.compacted;
     let differs = report.failures.is_empty() && report.items.iter().any(|row| is_different(&row));
     if report.items.iter().filter(is_different).any(|row| !policies.contains_key(&row.topic)) {
@@ -221,8 +223,10 @@ fn job(
     last: Option<i64>,
 ) -> Option<PartitionComparison> {
     let leader = partition.leader?;
-    let (start, below) = (*ends.starts.get(topic_partition)?, *ends.ends.get(topic_partition)?);
+    let start = *ends.starts.get(topic_partition)?;
+    let below = *ends.ends.get(topic_partition)?;
     let from = last.map_or(start, |last| start.max(Offset(below.0 - last)));
+
     let others = partition.replicas.iter().copied().filter(|node| *node != leader);
     let (followers, left_out) = others.partition(|node| live.contains(node));
     Some(PartitionComparison {
@@ -300,6 +304,7 @@ impl PartitionComparison {
             };
             asked.spawn(async move { (broker, client.read_replica_log(broker, &[wanted]).await) });
         }
+
         let mut parts = BTreeMap::new();
         while let Some(answered) = asked.join_next().await {
             let Ok((broker, read)) = answered else { continue };
