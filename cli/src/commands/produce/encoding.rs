@@ -83,6 +83,7 @@ impl EncodingArgs {
         } else {
             None
         };
+
         let is_file = |field| matches!(schemas.schema(field), Some(SchemaName::File(_)));
         if registry.is_none()
             && !reads_json_lines
@@ -91,6 +92,7 @@ impl EncodingArgs {
         {
             context.note("no schema registry is configured, so the records get no schema id");
         }
+
         let place = self.schema_id_in.map(|place| match place {
             IdPlaceArg::Prefix => IdPlace::Prefix,
             IdPlaceArg::Header => IdPlace::Header,

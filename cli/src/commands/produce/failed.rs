@@ -48,7 +48,7 @@ pub(super) fn create(args: &ProduceArgs, rules: &InputRules) -> Result<Option<Fa
 /// Fails if the file is one of the inputs, under any name.
 fn refuse_input(args: &ProduceArgs, file: &Path) -> Result<(), CliError> {
     let identity = |path: &Path| path.metadata().ok().map(|metadata| (metadata.dev(), metadata.ino()));
-    let own = identity(file).filter(|_| file.is_file());
+    let own = if file.is_file() { identity(file) } else { None };
     if input_paths(args).any(|input| input == file || (own.is_some() && identity(input) == own)) {
         let message = format!("cannot save records to {}: it is also the input", file.display());
         return Err(CliError::usage(message).hint("name another file with --failed"));

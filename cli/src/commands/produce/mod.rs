@@ -267,6 +267,7 @@ impl ProduceArgs {
         let time = |text: &String| {
             parse_time(text, Timestamp::now()).map_err(|error| CliError::usage(format!("-T {error}")))
         };
+
         Ok(Recipe {
             topic,
             key: self.key.clone().map(Bytes::from),

@@ -69,13 +69,17 @@ pub(super) async fn print(
     {
         unread = Unread::default();
     }
+
     let saved = deliveries.failed_file.as_mut().map_or(Ok(()), |file| file.finish());
-    let mut report = record_report(&deliveries, limits.filter(|_| !is_interrupted)).await;
+    let limits = if is_interrupted { None } else { limits };
+    let mut report = record_report(&deliveries, limits).await;
     let mut exit = stop.as_ref().map_or(Exit::of(&report), |error| error.kind.into());
     let is_for_people = args.output.is_for_people();
-    report
-        .failures
-        .extend(stop.iter().filter(|_| !(is_interrupted && is_for_people)).map(Failure::of_command));
+    if let Some(error) = &stop
+        && !(is_interrupted && is_for_people)
+    {
+        report.failures.push(Failure::of_command(error));
+    }
     if args.txn.is_some() && !deliveries.unknown.is_empty() {
         let message = format!("the transaction may have been committed: {}", deliveries.unknown);
         report.failures.push(Failure::new("UNKNOWN_OUTCOME", "", message));
@@ -83,6 +87,7 @@ pub(super) async fn print(
     if !unread.origins.is_empty() {
         report.failures.push(Failure::new("NOT_READ", "", format!("not read: {}", unread.origins)));
     }
+
     let summary = ProduceSummary::of(&deliveries, &unread);
     let verb = if args.producer.acks == Acks::None { "sent without acknowledgement" } else { "written" };
     context.note(&summary.totals(verb));
@@ -96,6 +101,7 @@ pub(super) async fn print(
             exit = if exit == Exit::DONE { Exit::FAILED } else { exit };
         }
     }
+
     // In text output, the number of records is sufficient, and standard output remains empty.
     if is_for_people {
         context.print_failures(&report.failures);
@@ -119,10 +125,15 @@ fn note_saved(deliveries: &Deliveries, unread: &Unread, context: &mut Context) -
     if !deliveries.unknown.is_empty() {
         context.note(&format!("saved {saved} of unknown outcome to {}", file.unknown_path().display()));
     }
-    let (path, unsaved) = (file.path().display().to_string(), &unread.unsaved);
+
+    let unsaved = &unread.unsaved;
+    if unsaved.is_empty() {
+        return None;
+    }
+    let path = file.path().display().to_string();
     let message =
         format!("not saved to {path}, because the input is unreadable or did not end in time: {unsaved}");
-    (!unsaved.is_empty()).then(|| Failure::new("NOT_SAVED", path, message))
+    Some(Failure::new("NOT_SAVED", path, message))
 }
 
 /// Returns the kind of the failures of records, if they all have the same.
@@ -179,8 +190,11 @@ async fn failure(record: &FailedRecord, limits: Option<&mut SizeLimits>) -> Fail
         }
         RecordFailure::Rejected(size, error) => (size, error),
     };
+
     let failure = Failure::of(origin.to_string(), error);
-    match error.code().filter(|_| !matches!(**error, kr_client::Error::Unconfirmed(_))) {
+    let is_unconfirmed = matches!(**error, kr_client::Error::Unconfirmed(_));
+    let code = if is_unconfirmed { None } else { error.code() };
+    match code {
         Some(ErrorCode::MESSAGE_TOO_LARGE) if failure.message.contains("max.request.size") => {
             Failure { message: format!("{origin}: {}", failure.message), ..failure }
                 .hint("raise that client property, or try -z zstd")

@@ -43,6 +43,7 @@ impl Sending {
                 encoder.prepare(topic).await.map_err(encoding::encode_error)?;
             }
         }
+
         let options = args.producer.clone();
         let transaction = match &args.txn {
             Some(id) => {
@@ -54,6 +55,7 @@ impl Sending {
             Some(transaction) => transaction.producer(options),
             None => Producer::new(&client, options),
         };
+
         let feed = RecordFeed {
             producer,
             encoder,
@@ -76,6 +78,7 @@ impl Sending {
             sent = self.send_input(inputs, deliveries, context) => sent,
             () = signals::interrupted() => Err(interruption()),
         };
+
         if !is_interrupted(&sent) {
             let is_aborted = self.transaction.is_some() && (sent.is_err() || deliveries.must_abort());
             let results = async {
@@ -95,10 +98,12 @@ impl Sending {
                 }
             }
         }
+
         if is_interrupted(&sent) {
             signals::leave(self.feed.producer.abandon()).await;
         }
         deliveries.give_up();
+
         match self.transaction.take() {
             None => sent,
             Some(transaction) if sent.is_ok() && !deliveries.must_abort() => {
