@@ -20,14 +20,16 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         Some(Err(gap)) => matches!(gap, UnknownReason::Failed(_) | UnknownReason::Unreachable(_)),
         None => true,
     } || state.is_quorum_lost();
-    let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || broker.was_asked && !broker.silent);
+    let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || (broker.was_asked && !broker.silent));
     let sees_all = state.diagnosis.hidden.topics.is_none() || state.excused().contains(Data::Topics);
     let is_exact = sees_all && all_answer && !has_no_controller;
     let is_complete =
         is_exact && state.groups.is_some() && pulse.unchecked.is_empty() && pulse.min_isr_unknown == 0;
     metrics.require(is_complete);
+
     let transactions = &state.diagnosis.transactions;
     let rebalances = state.watched.groups.keys().filter_map(|id| state.stuck_rebalance(id)).count();
+    let voters_may_fail = if has_no_controller { None } else { pulse.voters_may_fail };
     #[rustfmt::skip]
     let counts = [
         ("alarms", "Current problems.", lower_bound(pulse.alarms.len(), is_complete)),
@@ -40,11 +42,12 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         ("hanging_transactions", "Transactions that hang or may hang.", lower_bound(transactions.found.len(), sees_all && transactions.gap.is_none())),
         ("stuck_rebalances", "Groups whose rebalance makes no progress.", lower_bound(rebalances, has_all_groups(state))),
         ("unmeasured_groups", "Listed groups whose lag has not been measured.", state.groups.as_ref().map(|_| state.unmeasured_groups())),
-        ("quorum_tolerated_failures", "Further voters that may fail.", pulse.voters_may_fail.filter(|_| !has_no_controller)),
+        ("quorum_tolerated_failures", "Further voters that may fail.", voters_may_fail),
     ];
     for (name, help, count) in counts {
         metrics.gauge(name, help).sample(&[], count);
     }
+
     add_causes(&mut metrics, &pulse.causes);
     if !state.is_quorum_lost() {
         add_quorum(&mut metrics, pulse);
@@ -121,12 +124,16 @@ pub(super) fn add_causes(metrics: &mut Metrics, causes: &[CauseRow]) {
 fn add_quorum(metrics: &mut Metrics, pulse: &Pulse) {
     metrics.gauge("controller_id", "Node id of the active controller.").sample(&[], pulse.controller);
     metrics.gauge("controller_epoch", "Epoch of the active controller.").sample(&[], pulse.controller_epoch);
+
     let mut healthy =
         metrics.gauge("voter_healthy", "1 if the voter keeps up with the leader of the quorum.");
     // A new leader does not know the state of the other voters yet.
-    for voter in pulse.voters.iter().filter(|_| pulse.margin.is_some()) {
-        healthy.sample(&[("node", &voter.id)], Some(u8::from(voter.current)));
+    if pulse.margin.is_some() {
+        for voter in &pulse.voters {
+            healthy.sample(&[("node", &voter.id)], Some(u8::from(voter.current)));
+        }
     }
+
     let mut lag = metrics.gauge("voter_lag_records", "Metadata records that the voter lacks.");
     for voter in &pulse.voters {
         lag.sample(&[("node", &voter.id)], voter.lag);

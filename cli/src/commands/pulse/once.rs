@@ -38,6 +38,7 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
     let connect = options.connect.take();
     let time_limit = options.client.timeout;
     let expectations = Arc::clone(&context.config.expectations);
+
     // Tasks end when this set is dropped.
     let mut groups = JoinSet::new();
     let current = async {
@@ -55,6 +56,7 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
     };
     let polled = async { Ok(poll_until_complete(options, time_limit, expectations).await) };
     let ((client, brokers), cluster) = tokio::try_join!(biased; current, polled)?;
+
     let mut cluster = cluster?;
     if brokers != Some(in_service(cluster.brokers())) {
         groups.shutdown().await;
@@ -148,15 +150,21 @@ async fn poll_until_complete(
     let _ = wants.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
     let second_try = options.client.lengthened(SECOND_TRY);
     let poller = tokio::spawn(poller::run(options, intents, sender));
+
     let mut cluster = ClusterState::default();
     cluster.unrecorded.expectations = expectations;
-    let (mut has_log, mut failure, mut quorum_failure) = (false, None, None);
+    let mut has_log = false;
+    let mut failure = None;
+    let mut quorum_failure = None;
     let end = Instant::now() + time_limit;
     let mut grace: Option<Instant> = None;
     while !(is_complete(&cluster) && has_log && cluster.counts.unknown_min == 0) {
         // With ZooKeeper, other polls fail first if the silent broker is the controller. Only its own poll names it.
         let awaits_broker = cluster.profile().store == MetadataStore::ZooKeeper && !has_pulses(&cluster);
-        let until = grace.filter(|_| !awaits_broker).map_or(end, |grace| grace.min(end));
+        let until = match grace {
+            Some(grace) if !awaits_broker => grace.min(end),
+            _ => end,
+        };
         match tokio::time::timeout_at(until, messages.recv()).await {
             Ok(Some(ClusterUpdate::Observed(seen))) => {
                 has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
@@ -175,6 +183,7 @@ async fn poll_until_complete(
             Ok(Some(_)) => {}
             Ok(None) | Err(_) => break,
         }
+
         if is_complete(&cluster) {
             let last = Instant::now() + GRACE;
             grace = Some(grace.map_or(last, |grace| grace.min(last)));
@@ -183,6 +192,7 @@ async fn poll_until_complete(
     poller.abort();
     // Set the current time, on which alarms depend.
     cluster.tick(system_time());
+
     // If the controller or a broker does not respond, show the other data.
     if has_metadata(&cluster) {
         if cluster.quorum.is_none() {

@@ -113,7 +113,7 @@ impl Pulse {
     }
 
     fn write_facts(&self, page: &mut Page) {
-        let dash = |number: Option<String>| number.unwrap_or_else(|| "?".to_owned());
+        let or_unknown = |number: Option<String>| number.unwrap_or_else(|| "?".to_owned());
         let unknown = match self.min_isr_unknown {
             0 => String::new(),
             count => format!(" ({count} unknown)"),
@@ -127,6 +127,7 @@ impl Pulse {
         };
         let lost = self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id);
         let lost = comma_separated(lost);
+
         let alarms = match (self.alarms.is_empty(), self.unchecked.is_empty()) {
             (true, true) => "none".to_owned(),
             (true, false) => "unknown: none found, but not everything could be checked".to_owned(),
@@ -135,10 +136,11 @@ impl Pulse {
             }
             (false, _) => self.alarms.join("; "),
         };
+
         page.fields([
             ("Alarms", alarms),
-            ("Active controller", dash(self.controller.map(|id| id.to_string()))),
-            ("Controller epoch", dash(self.controller_epoch.map(|epoch| epoch.to_string()))),
+            ("Active controller", or_unknown(self.controller.map(|id| id.to_string()))),
+            ("Controller epoch", or_unknown(self.controller_epoch.map(|epoch| epoch.to_string()))),
             (
                 "Quorum",
                 if lost.is_empty() { quorum } else { format!("{quorum}; lagging or not responding: {lost}") },
@@ -148,7 +150,7 @@ impl Pulse {
             ("Below min ISR", format!("{}{unknown}", self.under_min_isr)),
             ("Offline", self.offline.to_string()),
             ("Not on preferred leader", self.not_preferred.to_string()),
-            ("Being reassigned", dash(self.moving.map(|count| count.to_string()))),
+            ("Being reassigned", or_unknown(self.moving.map(|count| count.to_string()))),
         ]);
     }
 

@@ -52,6 +52,7 @@ pub(super) async fn run(
             "--listen prints nothing, so it does not work with --watch or output options",
         ));
     }
+
     let failed = |error: std::io::Error| {
         CliError::failed(format!("cannot listen on {address}: {error}"))
             .hint("choose another address with --listen")
@@ -59,6 +60,7 @@ pub(super) async fn run(
     let socket = TcpListener::bind(address).map_err(failed)?;
     context.note(&format!("serving http://{}/metrics", socket.local_addr().map_err(failed)?));
     kr_devcluster::release_unused_memory();
+
     let exporter = Arc::new(Exporter::default());
     exporter.state().unrecorded.expectations = Arc::clone(&context.config.expectations);
     let (sender, mut updates) = mpsc::channel(256);
@@ -69,20 +71,23 @@ pub(super) async fn run(
         alarms: true,
         ..DisplayedContent::default()
     }));
+
     let apply = async {
         let mut is_lost = false;
         while let Some(update) = updates.recv().await {
             let failure = exporter.apply(update);
-            if std::mem::replace(&mut is_lost, failure.is_some()) != is_lost {
-                context.warn(
-                    &failure.map_or("the cluster answers".to_owned(), |error| format!("warning: {error}")),
-                );
+            let was_lost = std::mem::replace(&mut is_lost, failure.is_some());
+            if was_lost == is_lost {
+                continue;
+            }
+
+            context
+                .warn(&failure.map_or("the cluster answers".to_owned(), |error| format!("warning: {error}")));
+            if is_lost {
                 let advice = Arc::clone(&exporter.state().unrecorded.advice);
-                advice
-                    .hints
-                    .iter()
-                    .filter(|_| is_lost)
-                    .for_each(|hint| context.warn(&format!("hint: {hint}")));
+                for hint in &advice.hints {
+                    context.warn(&format!("hint: {hint}"));
+                }
             }
         }
     };
@@ -124,6 +129,7 @@ impl Exporter {
             .map(|error| error.to_string())
             .or_else(|| (age >= Some(CURRENT_FOR)).then(String::new));
         let is_up = no_answer.is_none() && age.is_some() && state.topics_as_of.is_some();
+
         let mut all = if is_up {
             metrics::of(&pulse, &state)
         } else {
@@ -138,6 +144,7 @@ impl Exporter {
         .map(CauseRow::from)
         .collect();
         metrics::add_causes(&mut all, &causes);
+
         all.require(is_up);
         all.gauge("up", "1 if the cluster answers.").sample(&[], Some(u8::from(is_up)));
         all.gauge("age_seconds", "Time since the cluster last listed its brokers.")
