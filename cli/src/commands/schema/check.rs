@@ -81,14 +81,13 @@ impl CheckResult {
     pub fn of_subject(new: &str, subject: &str, check: SubjectCheck) -> Self {
         let label = |version: i32| format!("{subject}@{version}");
         let compatible = check.is_compatible();
-        let messages = check
-            .verdict
-            .and_then(|verdict| verdict.messages)
-            .filter(|_| !compatible && check.conflicts.is_empty());
+        let is_unexplained = !compatible && check.conflicts.is_empty();
+        let messages = if is_unexplained { check.verdict.and_then(|verdict| verdict.messages) } else { None };
         let conflict = |conflict: Conflict| {
             let earlier = label(conflict.version);
             SchemaConflict::of(conflict, new, earlier)
         };
+
         Self {
             schema: new.to_owned(),
             level: check.level.name(),
@@ -101,7 +100,9 @@ impl CheckResult {
 
     /// Returns the verdict as a sentence.
     pub fn summary(&self) -> String {
-        let (schema, level, against) = (&self.schema, self.level, self.against.join(", "));
+        let schema = &self.schema;
+        let level = self.level;
+        let against = self.against.join(", ");
         match (self.compatible, self.conflicts.is_empty()) {
             _ if against.is_empty() => format!("{schema} is valid, and would be the first version"),
             (true, _) if level == Level::None.name() => {
@@ -165,6 +166,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
             CliError::usage("the new schema must come last").hint("use `kr schema check SUBJECT FILE`")
         );
     }
+
     let files = match earlier {
         [SchemaName::Subject(subject, _)] => args.files.for_subject(subject),
         _ => args.files.clone(),
@@ -174,11 +176,12 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     if matches!(new.origin, Origin::File { .. }) {
         schema.verify().map_err(|error| CliError::usage(format!("cannot use {}: {error}", new.label)))?;
     }
+
     let result = match earlier {
         [SchemaName::Subject(subject, Version::Latest)] => {
             let registry = context.required_registry()?;
-            let source =
-                (!matches!(new.origin, Origin::File { has_local_imports: true })).then_some(&new.source);
+            let has_local_imports = matches!(new.origin, Origin::File { has_local_imports: true });
+            let source = (!has_local_imports).then_some(&new.source);
             let check = registry.check(subject, (&schema, source), args.level).await?;
             if check.versions.is_empty() && Path::new(subject).is_file() {
                 let error =
@@ -194,6 +197,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         }
         _ => check_against(earlier, (&new.label, &schema), args, context).await?,
     };
+
     let exit = if result.compatible { Exit::DONE } else { Exit::CONDITION };
     context.show(&Report::of(vec![result]))?;
     Ok(exit)
@@ -206,7 +210,9 @@ async fn check_against(
     args: &CheckArgs,
     context: &mut Context,
 ) -> Result<CheckResult, CliError> {
-    let (level, mut against, mut conflicts) = (args.level.unwrap_or_default(), Vec::new(), Vec::new());
+    let level = args.level.unwrap_or_default();
+    let mut against = Vec::new();
+    let mut conflicts = Vec::new();
     for name in names {
         let earlier = LoadedSchema::load(name, &args.files, context).await?;
         let (parsed, _) = earlier.parse(context).await?;
@@ -214,12 +220,12 @@ async fn check_against(
         conflicts.extend(found.map(|conflict| SchemaConflict::of(conflict, label, earlier.label.clone())));
         against.push(earlier.label);
     }
-    let (schema, compatible) = (label.to_owned(), conflicts.is_empty());
+
     Ok(CheckResult {
-        schema,
+        schema: label.to_owned(),
         level: level.name(),
         against,
-        compatible,
+        compatible: conflicts.is_empty(),
         conflicts,
         registry_messages: Vec::new(),
     })

@@ -182,13 +182,15 @@ async fn set(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let registry = context.required_registry()?;
-    let (before, after) =
-        (registry.own_level(subject.as_deref()).await?.map(Level::name), level.map(Level::name));
+    let before = registry.own_level(subject.as_deref()).await?.map(Level::name);
+    let after = level.map(Level::name);
     warn_if_missing(&registry, subject.as_deref(), context).await;
+
     let target = subject.as_deref().unwrap_or(DEFAULT).to_owned();
     let planned =
         CompatibilityLevel { target, before: before.map(str::to_owned), after: after.map(str::to_owned) };
     let reviewed = change::review(context, Change::SetCompatibility(vec![planned]).into()).await?;
+
     let report = Report::of(vec![LevelChangeRow { subject: subject.clone(), before, after }]);
     change::make(context, &reviewed, args, report, async |context, _| {
         registry.set_level(subject.as_deref(), level).await?;
@@ -202,6 +204,7 @@ async fn set(
                 kept.name()
             ));
         }
+
         let change = RegistryChange::Level {
             subject,
             before: before.map(str::to_owned),

@@ -128,7 +128,7 @@ impl SchemaDeleteRow {
     }
 
     async fn send(&self, registry: &Registry) -> Result<(), Error> {
-        let version = self.versions.first().copied().filter(|_| !self.is_whole);
+        let version = if self.is_whole { None } else { self.versions.first().copied() };
         if registry.has_soft_deletion() && self.versions.iter().any(|number| self.live.contains(number)) {
             registry.delete(&self.subject, version, false).await?;
         }
@@ -144,6 +144,7 @@ impl SchemaDeleteRow {
         if self.permanent || !self.live.ends_with(&self.versions) {
             return Vec::new();
         }
+
         let subject = || self.subject.clone();
         let deleted = self.versions.iter().zip(&self.ids).rev();
         let deleted = deleted.map(|(version, id)| RegistryChange::Deleted {
@@ -151,7 +152,10 @@ impl SchemaDeleteRow {
             version: *version,
             id: *id,
         });
-        let level = self.level.filter(|_| self.live == self.versions).map(|level| RegistryChange::Level {
+
+        let deletes_all_versions = self.live == self.versions;
+        let lost_level = if deletes_all_versions { self.level } else { None };
+        let level = lost_level.map(|level| RegistryChange::Level {
             subject: Some(subject()),
             before: Some(level.name().to_owned()),
             after: None,
@@ -163,7 +167,8 @@ impl SchemaDeleteRow {
 /// Runs `kr schema delete`.
 pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliError> {
     let registry = context.required_registry()?;
-    let (mut report, mut seen) = (Report::<SchemaDeleteRow>::default(), BTreeSet::new());
+    let mut report = Report::<SchemaDeleteRow>::default();
+    let mut seen = BTreeSet::new();
     for name in args.names.iter().filter(|name| seen.insert(*name)) {
         match SchemaDeleteRow::read(&registry, name, args.permanent).await {
             Ok(row) => match row.obstacle(&registry, &report.items).await {
@@ -173,6 +178,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
             Err(error) => report.failures.push(failure(name, error)?),
         }
     }
+
     let deleted = |row: &SchemaDeleteRow| DeletedSchemas {
         target: row.target.clone(),
         ids: row.ids.clone(),
@@ -181,6 +187,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let reviewed =
         change::review(context, Change::DeleteSchemas(report.items.iter().map(deleted).collect()).into())
             .await?;
+
     change::make(context, &reviewed, &args.change, report, async |context, report| {
         let mut changes = Vec::new();
         for row in std::mem::take(&mut report.items) {

@@ -84,7 +84,9 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
         Some(new) => (first, LoadedSchema::load(new, &args.files, context).await?),
         None => (version_before(&first, context).await?, first),
     };
-    let (old_texts, new_texts) = (texts(old.parse(context).await?), texts(new.parse(context).await?));
+    let old_texts = texts(old.parse(context).await?);
+    let new_texts = texts(new.parse(context).await?);
+
     let difference = |import: &Option<String>| {
         let [before, after] =
             [&old_texts, &new_texts].map(|texts| texts.get(import).map_or("", String::as_str));
@@ -101,6 +103,7 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
     };
     let names: BTreeSet<&Option<String>> = old_texts.keys().chain(new_texts.keys()).collect();
     let report = Report::of(names.into_iter().filter_map(difference).collect());
+
     context.show(&report)?;
     Ok(if report.items.is_empty() { Exit::DONE } else { Exit::CONDITION })
 }

@@ -84,6 +84,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         args.subject.as_ref().map(|name| NamePattern::read(name, args.regex, args.prefix)).transpose()?;
     let registry = context.required_registry()?;
     let deleted = if args.deleted { Deleted::Included } else { Deleted::Hidden };
+
     if let Some(NamePattern::Literal(subject)) = &pattern {
         let rows = rows_of(&registry, subject, true, deleted).await?;
         if rows.is_empty() {
@@ -92,6 +93,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         return context.show(&Report::of(rows));
     }
+
     let Listing { items: mut subjects, may_be_cut } = registry.subjects(deleted).await?;
     if may_be_cut {
         let message = format!(
@@ -101,6 +103,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         context.note_incomplete(Incomplete { subject: "subjects".to_owned(), needs: None, message });
     }
     subjects.retain(|subject| pattern.as_ref().is_none_or(|pattern| pattern.matches(subject)));
+
     let mut report = Report::default();
     if !args.versions && subjects.len() > PARALLEL_SUBJECTS {
         // The subjects that this list lacks are requested one by one.
@@ -108,13 +111,18 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         let mut latest: BTreeMap<_, _> =
             listed.into_iter().map(|version| (version.subject.clone(), version)).collect();
         subjects.retain(|subject| {
-            latest.remove(subject).map(|found| report.items.push(SchemaRow::of(found, false))).is_none()
+            let Some(found) = latest.remove(subject) else { return true };
+            report.items.push(SchemaRow::of(found, false));
+            false
         });
     }
-    let (mut subjects, mut running) = (subjects.into_iter(), JoinSet::new());
+
+    let mut subjects = subjects.into_iter();
+    let mut running = JoinSet::new();
     loop {
         for subject in subjects.by_ref().take(PARALLEL_SUBJECTS - running.len()) {
-            let (registry, wants_all) = (registry.clone(), args.versions);
+            let registry = registry.clone();
+            let wants_all = args.versions;
             running.spawn(async move { (rows_of(&registry, &subject, wants_all, deleted).await, subject) });
         }
         let Some(finished) = running.join_next().await else { break };
@@ -123,6 +131,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
             (Err(error), subject) => report.failures.push(failure(&subject, error)?),
         }
     }
+
     report.items.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
     report.failures.sort_by(|a, b| a.target.cmp(&b.target));
     context.show(&report)

@@ -84,11 +84,13 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
     if !args.file.exists() && Path::new(&args.subject).is_file() {
         return Err(CliError::usage("the file must come last").hint("use `kr schema register SUBJECT FILE`"));
     }
+
     let registry = context.required_registry()?;
     let (local, given) = args.files.for_subject(&args.subject).for_upload().load(&args.file, context).await?;
     let mut registration =
         Registration::plan(&registry, &args.subject, (&local, &given), args.normalize).await?;
     let rows: Vec<SchemaRegisterRow> = registration.parts().iter().map(SchemaRegisterRow::of).collect();
+
     let new: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_new).collect();
     for index in new.iter().copied() {
         let is_import = index + 1 < rows.len();
@@ -99,13 +101,17 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
         };
         check(&registry, &registration, index, &label).await?;
     }
+
     let subjects = new.iter().map(|index| rows[*index].subject.clone()).collect();
     let reviewed = change::review(context, Change::RegisterSchemas(subjects).into()).await?;
     change::make(context, &reviewed, &args.change, Report::of(rows), async |context, report| {
         let mut changes = Vec::new();
         for index in new {
             let added = registration.register(&registry, index).await?;
-            (report.items[index].version, report.items[index].id) = (Some(added.version), Some(added.id));
+            let row = &mut report.items[index];
+            row.version = Some(added.version);
+            row.id = Some(added.id);
+
             changes.push(RegistryChange::Registered {
                 subject: added.subject.clone(),
                 version: added.version,
@@ -128,9 +134,10 @@ async fn check(
     index: usize,
     label: &str,
 ) -> Result<(), CliError> {
-    let (SchemaPart { subject, schema, .. }, source) =
-        (&registration.parts()[index], registration.source(index));
+    let SchemaPart { subject, schema, .. } = &registration.parts()[index];
+    let source = registration.source(index);
     schema.verify().map_err(|error| CliError::usage(format!("cannot use {label}: {error}")))?;
+
     let check = match registry.check(subject, (schema, source.as_ref()), None).await {
         Err(error) if error.is_unavailable() => return Err(error.into()),
         Ok(check) if !check.is_compatible() => CheckResult::of_subject(label, subject, check),

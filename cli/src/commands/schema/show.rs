@@ -118,6 +118,7 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
     if args.text && (context.view.format != Format::Table || context.watched.is_some()) {
         return Err(CliError::usage("--text does not work with -o or --watch"));
     }
+
     let name = resolve(&args.schema, context).await?;
     args.files.check([&name])?;
     let LoadedSchema { origin, source, .. } = match &name {
@@ -127,6 +128,7 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         name => LoadedSchema::load(name, &args.files, context).await?,
     };
+
     let lines = laid_out(source.format, &source.text);
     if args.text {
         // A file gets the exact text, and a terminal no control characters.
@@ -135,6 +137,7 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
         context.io.print(if context.io.stdout_is_terminal { page.into_text() } else { lines + "\n" })?;
         return Ok(Exit::DONE);
     }
+
     let reference = |to: kr_schema::Reference| SchemaReference {
         name: to.name,
         subject: to.subject,
@@ -151,10 +154,13 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
         schema: source.text,
         lines,
     };
+
     match origin {
         Origin::Version(found) => {
-            (item.subject, item.version, item.id, item.guid) =
-                (Some(found.subject), Some(found.version), Some(found.id), found.guid);
+            item.subject = Some(found.subject);
+            item.version = Some(found.version);
+            item.id = Some(found.id);
+            item.guid = found.guid;
         }
         Origin::Id(SchemaId::Number(id)) => {
             item.id = Some(id);

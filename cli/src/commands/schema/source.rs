@@ -96,6 +96,7 @@ impl FileArgs {
             }
             given.imports = registry.imports(&given.references).await?;
         }
+
         let format = self.format.map(|format| match format {
             FormatArg::Avro => Format::Avro,
             FormatArg::Protobuf => Format::Protobuf,
@@ -112,6 +113,7 @@ impl FileArgs {
         } else {
             loader.load(path)
         };
+
         match loaded {
             Ok(local) => Ok((local, given)),
             Err(error @ FileError::Schema { error: SchemaError::MissingImport(_), .. }) => {
@@ -153,7 +155,8 @@ pub struct LoadedSchema {
 
 impl LoadedSchema {
     pub fn of_version(version: SubjectVersion) -> Self {
-        let (label, source) = (format!("{}@{}", version.subject, version.version), version.source.clone());
+        let label = format!("{}@{}", version.subject, version.version);
+        let source = version.source.clone();
         Self { label, origin: Origin::Version(Box::new(version)), source, local: None }
     }
 
@@ -176,11 +179,12 @@ impl LoadedSchema {
             }
             SchemaName::File(path) => path,
         };
+
         let (local, given) = match files.load(path, context).await {
             Err(error) if !path.exists() && path.as_os_str() != STDIN => {
                 let subject = kr_text::shell::operand(&format!("{}@latest", path.display()));
-                let is_possible = context.config.has_registry() && path.is_relative();
-                return Err(if is_possible {
+                let may_be_subject = context.config.has_registry() && path.is_relative();
+                return Err(if may_be_subject {
                     error.hint(format!("if it is a subject, write {subject}"))
                 } else {
                     error
@@ -188,6 +192,7 @@ impl LoadedSchema {
             }
             loaded => loaded?,
         };
+
         Ok(Self {
             label: if path.as_os_str() == STDIN {
                 "standard input".to_owned()
@@ -251,6 +256,8 @@ pub fn failure(target: &str, error: kr_registry::Error) -> Result<Failure, CliEr
 /// Returns the text of a schema in lines. Registries store JSON in a single one.
 pub fn laid_out(format: Format, text: &str) -> String {
     let is_compact = format != Format::Protobuf && !text.trim().contains('\n');
-    let json = serde_json::from_str::<Value>(text).ok().filter(|_| is_compact);
-    json.map_or_else(|| text.trim_end().to_owned(), |json| format!("{json:#}"))
+    if is_compact && let Ok(json) = serde_json::from_str::<Value>(text) {
+        return format!("{json:#}");
+    }
+    text.trim_end().to_owned()
 }
