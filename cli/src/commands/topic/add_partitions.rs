@@ -64,6 +64,7 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
         }
         None => return Err(CliError::failed(format!("there is no topic \"{}\"", args.topic))),
     };
+
     let before = topic.partitions.len();
     let wanted = usize::try_from(args.count).unwrap_or(usize::MAX);
     if wanted < before {
@@ -83,6 +84,7 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
         );
         return Err(CliError::usage(message).hint("list only the new partitions"));
     }
+
     report.items.push(AddPartitionsRow {
         name: topic.name.clone(),
         partitions_before: before,
@@ -91,6 +93,7 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
     if wanted == before {
         return context.show(&report);
     }
+
     let increase = PartitionIncrease {
         topic: topic.name.clone(),
         before,

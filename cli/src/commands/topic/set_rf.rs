@@ -106,6 +106,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     if topics.is_empty() {
         return context.show::<ReplicationFactorRow>(&report);
     }
+
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     let names: BTreeSet<String> = topics.iter().map(|topic| topic.name.clone()).collect();
     let factor = usize::from(args.replicas);
@@ -114,6 +115,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
             .caused_by(error)
             .hint("list the brokers with `kr broker list`")
     })?;
+
     let topics: BTreeSet<String> = moves.iter().map(|change| change.partition.topic.to_string()).collect();
     let planned = ReplicaMoves {
         moves: moves.clone(),
@@ -126,6 +128,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         ..Change::MoveReplicas(planned).into()
     };
     let reviewed = change::review(context, intent).await?;
+
     let outcome = match args.throttle {
         _ if is_dry_run => "would be reassigned",
         None => "started",
@@ -136,8 +139,9 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         report.items = made.map(|one| ReplicationFactorRow::of(one, outcome)).collect();
     })
     .await?;
-    if !is_dry_run && args.throttle.is_none() && report.items.iter().any(|row| row.to.len() > row.from.len())
-    {
+
+    let adds_replicas = report.items.iter().any(|row| row.to.len() > row.from.len());
+    if !is_dry_run && args.throttle.is_none() && adds_replicas {
         context.note("new replicas are being copied; follow the progress with `kr reassign status`");
     }
     context.show(&report)

@@ -161,7 +161,10 @@ fn plan_sample(figures: &Figures, limit: u64) -> (Vec<ReadPlan>, u64) {
     let sizes = sample_sizes(&offsets, limit);
 
     let plan = |((partition, figures), size): ((&TopicPartition, &PartitionFigures), &u64)| {
-        let end = figures.end_offset.filter(|_| *size > 0)?;
+        if *size == 0 {
+            return None;
+        }
+        let end = figures.end_offset?;
         Some(ReadPlan {
             topic_partition: partition.clone(),
             start: StartAt::Offset(Offset(end.saturating_sub_unsigned(*size))),

@@ -141,13 +141,15 @@ pub async fn run_pairs(
     op: fn(String) -> ConfigOp,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let (mut names, mut pairs) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut pairs = Vec::new();
     for given in &args.given {
         match given.split_once('=') {
             Some((key, value)) => pairs.push((key.to_owned(), value.to_owned())),
             None => names.push(given.clone()),
         }
     }
+
     let edits = pairs::edits(&args.file.with_arguments(pairs, context)?, op)?;
     if edits.is_empty() {
         return Err(CliError::usage("specify KEY=VALUE"));

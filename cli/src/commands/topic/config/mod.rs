@@ -86,5 +86,5 @@ async fn read_configs(
 
 /// Returns the value if it is set on the topic itself.
 fn topic_override(entry: &ConfigEntry) -> Option<&str> {
-    entry.value.as_deref().filter(|_| entry.source == ConfigSource::Topic)
+    if entry.source == ConfigSource::Topic { entry.value.as_deref() } else { None }
 }

@@ -72,7 +72,7 @@ impl TopicCreateRow {
         Self {
             name,
             // The response to a dry run contains an id that will not be used.
-            id: created.id.filter(|_| !is_dry_run).map(|id| id.to_string()),
+            id: if is_dry_run { None } else { created.id.map(|id| id.to_string()) },
             partitions: created.partitions,
             replication_factor: created.replication_factor,
             existed: false,

@@ -186,17 +186,17 @@ impl Facts {
             Ends::of(client, &partitions),
             client.eligible_replicas(&names)
         );
-        let mut facts =
-            // If a broker does not return this data, the columns are unknown instead of a failure.
-            Self {
-                ends,
-                reassignments,
-                eligible: eligible.ok().flatten(),
-                configs: None,
-                groups: None,
-                producers: None,
-                acls: None,
-            };
+        // If a broker does not return this data, the columns are unknown instead of a failure.
+        let mut facts = Self {
+            ends,
+            reassignments,
+            eligible: eligible.ok().flatten(),
+            configs: None,
+            groups: None,
+            producers: None,
+            acls: None,
+        };
+
         if args.wants(Section::Configs) {
             let targets: Vec<_> = topics.iter().map(|t| ConfigTarget::Topic(t.name.clone())).collect();
             let detail = ConfigDetail { synonyms: true, ..ConfigDetail::default() };
@@ -207,9 +207,11 @@ impl Facts {
             let described = client.describe_all_configs(&targets, detail).await?;
             facts.configs = Some(described.into_iter().filter_map(named).collect());
         }
+
         if args.wants(Section::Groups) {
             facts.groups = Some(groups::rows(client, &names, failures).await?);
         }
+
         if args.wants(Section::Producers) {
             let mut by_topic: BTreeMap<String, Vec<ProducerRow>> =
                 topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect();
@@ -219,6 +221,7 @@ impl Facts {
             }
             facts.producers = Some(by_topic);
         }
+
         if args.wants(Section::Acls) {
             match client.list_acls(&AclFilter::default()).await {
                 Ok(acls) => facts.acls = Some(acls),
@@ -240,6 +243,7 @@ fn describe(
     for row in facts.groups.iter_mut().flat_map(std::mem::take) {
         groups.entry(row.topic.clone()).or_default().push(row);
     }
+
     let mut described = Vec::new();
     for topic in topics {
         let configs = match facts.configs.as_mut().and_then(|all| all.remove(&topic.name)) {
@@ -255,6 +259,7 @@ fn describe(
             }
             None => None,
         };
+
         let is_wanted = |config: &ConfigEntry| args.all_configs || config.source == ConfigSource::Topic;
         let name: Arc<str> = topic.name.as_str().into();
         let partition = |partition: &Partition| {
@@ -267,6 +272,7 @@ fn describe(
                 &facts.reassignments,
             )
         };
+
         described.push(Description {
             name: topic.name.clone(),
             id: topic.id.map(|id| id.to_string()),

@@ -130,10 +130,13 @@ async fn targets(
     context: &mut Context,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<TopicPartition, Target>, CliError> {
-    let refuse = |topic: &Topic| match args.include_internal {
-        true => Ok(()),
-        false => refuse_internal(topic, "deleting its records loses committed offsets or transactions"),
+    let check_internal = |topic: &Topic| {
+        if args.include_internal {
+            return Ok(());
+        }
+        refuse_internal(topic, "deleting its records loses committed offsets or transactions")
     };
+
     if let Some(file) = &args.from_file {
         if !args.topics.is_empty() || args.topics.is_pattern() {
             return Err(CliError::usage("use either topic names or --file"));
@@ -141,14 +144,14 @@ async fn targets(
         let text = read_text(file, context)?;
         let mut targets = target::read_file(&text)
             .map_err(|error| CliError { message: format!("{file}: {}", error.message), ..error })?;
+
         let client = context.client().await?;
-        let names: Vec<&str> = targets.keys().map(|partition| &*partition.topic).collect();
-        let mut unique = names.clone();
-        unique.dedup();
+        let mut names: Vec<&str> = targets.keys().map(|partition| &*partition.topic).collect();
+        names.dedup();
         let mut missing = BTreeSet::new();
-        for (name, topic) in client.describe_topics(&unique).await? {
+        for (name, topic) in client.describe_topics(&names).await? {
             match topic {
-                Ok(topic) => refuse(&topic)?,
+                Ok(topic) => check_internal(&topic)?,
                 Err(error) => {
                     failures.push(Failure::of(name.as_str(), &error));
                     missing.insert(name);
@@ -158,10 +161,11 @@ async fn targets(
         targets.retain(|partition, _| !missing.contains(&*partition.topic));
         return Ok(targets);
     }
+
     let to = args.to.as_deref().unwrap_or("end");
     let target = Target::read(to, Timestamp::now())?;
     let topics = args.topics.find_existing(context, args.include_internal, failures).await?;
-    topics.iter().try_for_each(refuse)?;
+    topics.iter().try_for_each(check_internal)?;
     failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
     Ok(partitions.into_iter().map(|partition| (partition, target)).collect())
@@ -183,6 +187,7 @@ async fn preview(
         })
         .collect();
     let found = client.offsets_now(&times, kr_wire::fetch::IsolationLevel::ReadUncommitted).await;
+
     let mut rows = Vec::new();
     for (topic_partition, target) in targets {
         let (Some(start), Some(end)) = (ends.starts.get(topic_partition), ends.ends.get(topic_partition))
@@ -192,6 +197,7 @@ async fn preview(
             failures.push(Failure::new("UNKNOWN_OFFSETS", topic_partition.to_string(), message));
             continue;
         };
+
         let to = match target {
             Target::End => *end,
             Target::Offset(offset) => *offset,
@@ -211,6 +217,7 @@ async fn preview(
             failures.push(Failure::new("OFFSET_OUT_OF_RANGE", topic_partition.to_string(), message));
             continue;
         }
+
         let start_after = to.max(*start);
         rows.push(TrimRow {
             topic: topic_partition.topic.to_string(),
