@@ -22,27 +22,31 @@ impl Config {
     ) -> Result<(Options, Vec<String>), CliError> {
         self.check()?;
         self.check_proxies()?;
+
         let mut options = Options::default();
         let mut warnings = self.warnings.clone();
         let providers = self.providers();
         // Errors and secrets of a service concern only the commands that use it.
         let is_used = |key: &str| !providers::is_setting(key) && Service::of_property(key).is_none();
         for property in self.properties.iter().filter(|property| is_used(&property.key)) {
-            let warning = set_property(&mut options, property, &providers, lookup);
-            let warning = warning.map_err(|error| error.hint(format!("set by {}", property.value.source)))?;
-            let warning = warning.map(|warning| format!("{warning}, set by {}", property.value.source));
+            let source = &property.value.source;
+            let warning = set_property(&mut options, property, &providers, lookup)
+                .map_err(|error| error.hint(format!("set by {source}")))?;
+            let warning = warning.map(|warning| format!("{warning}, set by {source}"));
             warnings.extend(warning.filter(|warning| !warnings.contains(warning)));
         }
+
         options.set_bootstrap(&self.bootstrap.value).map_err(|error| {
             CliError::new(Kind::Config, error.to_string()).hint(format!("set by {}", self.bootstrap.source))
         })?;
         if let Some(timeout) = self.timeout {
             options.set_timeout(timeout);
         }
-        let mut of_jvm = Vec::new();
+
+        let mut jvm_warnings = Vec::new();
         if options.security.protocol().is_sasl() {
             let has_login_module = self.properties().any(|(key, _)| key == "sasl.jaas.config");
-            of_jvm = jvm::apply(&mut options, has_login_module, lookup.environment);
+            jvm_warnings = jvm::apply(&mut options, has_login_module, lookup.environment);
         }
         self.password(&mut options, lookup)?;
         let variables =
@@ -50,14 +54,16 @@ impl Config {
         if options.security.protocol().is_sasl() {
             options.security.sasl_mut().aws.variables = variables.collect();
         }
+
         let unsupported = options.security.sasl().unsupported.iter();
         let unsupported: Vec<String> = unsupported.map(|what| format!("{what} is not supported")).collect();
         if let Err(error) = options.prepare_security() {
             let failed = CliError::new(Kind::Config, error.to_string());
             let hint = kr_client::Error::from(error).hint().map(str::to_owned);
-            return Err(of_jvm.into_iter().chain(unsupported).chain(hint).fold(failed, CliError::hint));
+            return Err(jvm_warnings.into_iter().chain(unsupported).chain(hint).fold(failed, CliError::hint));
         }
-        warnings.extend(of_jvm);
+
+        warnings.extend(jvm_warnings);
         warnings.extend(unsupported.into_iter().map(|what| format!("{what} and is ignored")));
         Ok((options, warnings))
     }
@@ -88,11 +94,13 @@ impl Config {
             options.security.sasl_mut().password = password.map(Secret::new);
             return Ok(());
         }
+
         let sasl = options.security.sasl();
         let needs_password =
             sasl.mechanism.as_ref().is_some_and(|name| name == "PLAIN" || name.starts_with("SCRAM-"));
         let is_missing = options.security.protocol().is_sasl() && needs_password && sasl.password.is_none();
-        if let (true, Some(user)) = (is_missing, sasl.username.clone())
+        if is_missing
+            && let Some(user) = sasl.username.clone()
             && let Some(password) = lookup.ask(&format!("password of {user}"))?
         {
             options.security.sasl_mut().password = Some(Secret::new(password));
@@ -115,6 +123,7 @@ pub(super) fn set_property(
     if !known.has_effect() {
         return Ok(None);
     }
+
     let (written, dir) = lookup.resolve_with_dir(key, &value.value, value.source.dir())?;
     let base = PathBase { environment: lookup.environment, beside: dir.as_deref() };
     let failed = |why| CliError::new(Kind::Config, format!("cannot get {key}: {why}"));
@@ -123,6 +132,7 @@ pub(super) fn set_property(
     let has_paths = !known.is_secret || key == "sasl.jaas.config";
     let is_unlisted = providers.has_unlisted(&written);
     let resolved = if has_paths && !is_unlisted { base.absolute(key, &expanded) } else { expanded.clone() };
+
     options.set_property(key, &resolved).map_err(|mut error| {
         // A provider may have returned a secret.
         if let OptionsError::Invalid { value, .. } | OptionsError::Unsupported { value, .. } = &mut error

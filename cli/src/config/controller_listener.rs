@@ -71,6 +71,7 @@ impl<'a> ControllerListener<'a> {
                 value: SourcedValue { value, source: ValueSource::File(file.to_owned()) },
             }));
         };
+
         let protocol = self.node.protocol(self.name).unwrap_or("PLAINTEXT").to_uppercase();
         replace(&[], vec![("security.protocol", protocol.clone())]);
         if protocol.ends_with("SSL") {
@@ -84,6 +85,7 @@ impl<'a> ControllerListener<'a> {
         } else {
             replace(&["ssl."], Vec::new());
         }
+
         if protocol.starts_with("SASL_") {
             let mechanism = self.node.get("sasl.mechanism.controller.protocol").unwrap_or("GSSAPI");
             match self.login(mechanism) {
@@ -97,8 +99,11 @@ impl<'a> ControllerListener<'a> {
                 )),
             }
             replace(&[], vec![("sasl.mechanism", mechanism.to_owned())]);
-            let service = self.get(SERVICE).filter(|_| mechanism == kerberos::MECHANISM);
-            replace(&[], Vec::from_iter(service.and_then(|name| Some((SERVICE, self.resolve(name)?)))));
+            if mechanism == kerberos::MECHANISM
+                && let Some(service) = self.get(SERVICE).and_then(|name| self.resolve(name))
+            {
+                replace(&[], vec![(SERVICE, service)]);
+            }
         } else {
             replace(&["sasl."], Vec::new());
         }

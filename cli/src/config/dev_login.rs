@@ -38,9 +38,10 @@ pub(super) fn properties(environment: &Environment, brokers: &[String]) -> Vec<(
 pub(crate) fn admin_of(name: &str, global: &GlobalArgs, environment: &Environment) -> GlobalArgs {
     let plain = GlobalArgs { config: global.config.clone(), ..GlobalArgs::default() };
     let root = environment.clusters_dir().and_then(|root| std::path::absolute(root).ok());
-    let cluster_dir = root.filter(|_| is_valid_name(name)).map(|root| ClusterDir::of(&root, name));
+    let cluster_dir = if is_valid_name(name) { root.map(|root| ClusterDir::of(&root, name)) } else { None };
     let state = cluster_dir.as_ref().and_then(|cluster_dir| cluster_dir.state().ok()?);
     let contexts = Config::load(&plain, environment).map(|config| config.store.contexts).unwrap_or_default();
+
     let Some((cluster_dir, state)) = cluster_dir.zip(state) else {
         // This is the context that the cluster will get.
         let is_taken = contexts.get(name).is_some_and(|entry| !entry.is_dev());
@@ -49,6 +50,7 @@ pub(crate) fn admin_of(name: &str, global: &GlobalArgs, environment: &Environmen
             ..plain
         };
     };
+
     let bootstrap = split(&state.bootstrap());
     let is_own = |context: &String| {
         contexts.get(context).is_some_and(|entry| entry.is_dev() && entry.bootstrap_servers == bootstrap)
@@ -56,6 +58,7 @@ pub(crate) fn admin_of(name: &str, global: &GlobalArgs, environment: &Environmen
     if let Some(context) = [name.to_owned(), format!("dev-{name}")].into_iter().find(is_own) {
         return GlobalArgs { context: Some(context), ..plain };
     }
+
     let login = Login::read(&cluster_dir, &state, ADMIN).ok().flatten();
     let file = login.and_then(|login| login.variables().into_iter().find(|(name, _)| *name == VARIABLE));
     GlobalArgs { bootstrap, command_config: file.map(|(_, path)| path.into()), ..plain }

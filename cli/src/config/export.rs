@@ -32,6 +32,7 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
             "the address map and the proxy are not exported: other clients have no properties for them",
         );
     }
+
     let protocol = options.security.protocol();
     page.plain("security.protocol", protocol.name());
     if protocol.is_tls() {
@@ -42,6 +43,7 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
             ExportFormat::Java => java_sasl(&mut page, options),
             ExportFormat::Librdkafka => librdkafka_sasl(&mut page, options),
         }
+
         let oauth = &options.security.sasl().oauth;
         for (is_set, what) in [
             (oauth.token.is_some(), "sasl.oauthbearer.token"),
@@ -56,6 +58,7 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
             }
         }
     }
+
     match format {
         _ if options.registry.urls.is_empty() => {}
         ExportFormat::Java => java_registry(&mut page, &options.registry),
@@ -74,6 +77,7 @@ fn java_registry(page: &mut Page, registry: &ServiceOptions) {
     };
     let urls: Vec<String> = registry.urls.iter().map(with_login).collect();
     page.plain("schema.registry.url", &urls.join(","));
+
     let oauth = &registry.oauth;
     let basic = match registry.basic_source {
         Some(BasicSource::SaslInherit) => Some("SASL_INHERIT"),
@@ -93,15 +97,21 @@ fn java_registry(page: &mut Page, registry: &ServiceOptions) {
         ("bearer.auth.logical.cluster", registry.logical_cluster.as_deref()),
         ("bearer.auth.identity.pool.id", registry.identity_pool.as_deref()),
     ] {
-        value.into_iter().for_each(|value| page.plain(key, value));
+        if let Some(value) = value {
+            page.plain(key, value);
+        }
     }
+
     for (key, value) in [
         ("basic.auth.user.info", &registry.user_info),
         ("bearer.auth.token", &oauth.token),
         ("bearer.auth.client.secret", &oauth.client_secret),
     ] {
-        value.iter().for_each(|value| page.secret(key, value.expose()));
+        if let Some(value) = value {
+            page.secret(key, value.expose());
+        }
     }
+
     if registry.urls.iter().any(ServiceUrl::is_tls) {
         page.comment("TLS settings for the schema registry are not exported; Java reads them from schema.registry.ssl.*");
     }
@@ -171,18 +181,21 @@ fn tls(page: &mut Page, options: &Options, format: ExportFormat) {
             }
             (MaterialLocation::Text(pem), false) => page.plain("ssl.ca.pem", pem.expose()),
         }
-        if let (Some(password), true) = (&tls.trust_password, is_java) {
+        if is_java && let Some(password) = &tls.trust_password {
             page.secret("ssl.truststore.password", password.expose());
         }
     }
+
     key(page, options, is_java);
     if !tls.verify_host {
         page.plain("ssl.endpoint.identification.algorithm", if is_java { "" } else { "none" });
     }
-    match (tls.verify_certificate, is_java) {
-        (true, _) => {}
-        (false, true) => page.comment("certificates are not verified here; Java has no property for that"),
-        (false, false) => page.plain("enable.ssl.certificate.verification", "false"),
+    if !tls.verify_certificate {
+        if is_java {
+            page.comment("certificates are not verified here; Java has no property for that");
+        } else {
+            page.plain("enable.ssl.certificate.verification", "false");
+        }
     }
 }
 
@@ -203,6 +216,7 @@ fn key(page: &mut Page, options: &Options, is_java: bool) {
             (MaterialLocation::Text(pem), false) => page.plain("ssl.certificate.pem", pem.expose()),
         }
     }
+
     if let Some(key) = &tls.key {
         match (&key.location, is_java) {
             (MaterialLocation::File(file), true) => {
@@ -219,6 +233,7 @@ fn key(page: &mut Page, options: &Options, is_java: bool) {
             (MaterialLocation::Text(pem), false) => page.secret("ssl.key.pem", pem.expose()),
         }
     }
+
     for (key, password) in
         [("ssl.keystore.password", &tls.key_store_password), ("ssl.key.password", &tls.key_password)]
     {
@@ -241,12 +256,14 @@ fn java_sasl(page: &mut Page, options: &Options) {
     let sasl = options.security.sasl();
     let mechanism = sasl.mechanism_name().unwrap_or_default();
     page.plain("sasl.mechanism", mechanism);
+
     let user = sasl.username.as_deref().unwrap_or_default();
     let password = sasl.password.as_ref().map_or("", |password| password.expose());
     let mut login = vec![("username", user), ("password", password)];
     if sasl.is_delegation_token {
         login.push(("tokenauth", "true"));
     }
+
     let oauth = &sasl.oauth;
     let line = match mechanism {
         "PLAIN" => jaas::write(&format!("{PACKAGE}.plain.PlainLoginModule"), &login),
@@ -347,25 +364,27 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
     if sasl.mechanism_name() == Some(kerberos::MECHANISM) {
         let kerberos = &sasl.kerberos;
         page.plain("sasl.kerberos.service.name", kerberos.service_name());
-        kerberos.principal.iter().for_each(|name| page.plain("sasl.kerberos.principal", name));
-        kerberos
-            .keytab
-            .iter()
-            .for_each(|file| page.plain("sasl.kerberos.keytab", &file.display().to_string()));
+        if let Some(name) = &kerberos.principal {
+            page.plain("sasl.kerberos.principal", name);
+        }
+        if let Some(file) = &kerberos.keytab {
+            page.plain("sasl.kerberos.keytab", &file.display().to_string());
+        }
         if kerberos.uses_default_keytab && kerberos.keytab.is_none() {
             page.comment("set sasl.kerberos.keytab to the path of the default keytab");
         }
-        kerberos
-            .cache
-            .iter()
-            .for_each(|name| page.comment(&format!("set KRB5CCNAME={name} for the ticket cache")));
+        if let Some(name) = &kerberos.cache {
+            page.comment(&format!("set KRB5CCNAME={name} for the ticket cache"));
+        }
     }
+
     if let Some(user) = &sasl.username {
         page.plain("sasl.username", user);
     }
     if let Some(password) = &sasl.password {
         page.secret("sasl.password", password.expose());
     }
+
     let oauth = &sasl.oauth;
     if let Some(url) = &oauth.endpoint {
         page.plain("sasl.oauthbearer.method", "oidc");
@@ -390,6 +409,7 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
             oauth.extensions.iter().map(|(name, value)| format!("{name}={value}")).collect();
         page.plain("sasl.oauthbearer.extensions", &pairs.join(","));
     }
+
     if sasl.aws.signs_tokens || sasl.mechanism.as_deref() == Some(aws::MECHANISM) {
         page.comment(
             "librdkafka has no IAM login: use OAUTHBEARER with a token callback from AWS's signer library",

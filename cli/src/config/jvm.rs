@@ -19,18 +19,23 @@ pub fn property<'a>(environment: &'a Environment, name: &str) -> Option<&'a str>
 
 /// Returns the `krb5.conf` of Java's tools, unless `$KRB5_CONFIG` selects one for the system's library.
 pub fn krb5_config(environment: &Environment) -> Option<&str> {
-    property(environment, "java.security.krb5.conf").filter(|_| environment.var("KRB5_CONFIG").is_none())
+    if environment.var("KRB5_CONFIG").is_some() {
+        return None;
+    }
+    property(environment, "java.security.krb5.conf")
 }
 
 /// Completes the SASL settings. Returns warnings about those that cannot be used.
 pub(super) fn apply(options: &mut Options, has_login_module: bool, environment: &Environment) -> Vec<String> {
     let mut warnings = Vec::new();
-    let file = environment.var(OPTIONS).and_then(jaas_file);
-    if let Some(file) = file.filter(|_| !has_login_module && !names_identity(options.security.sasl()))
+    let has_login = has_login_module || names_identity(options.security.sasl());
+    if !has_login
+        && let Some(file) = environment.var(OPTIONS).and_then(jaas_file)
         && let Err(why) = apply_jaas_file(options, file, environment)
     {
         warnings.push(format!("cannot use the JAAS file {} of ${OPTIONS}: {why}", file.display()));
     }
+
     let sasl = options.security.sasl_mut();
     if sasl.oauth.uses_strimzi() {
         sasl.oauth.strimzi.override_with(&|name| {
@@ -38,6 +43,7 @@ pub(super) fn apply(options: &mut Options, has_login_module: bool, environment: 
             property(environment, name).or(variable).or(environment.var(name)).map(str::to_owned)
         });
     }
+
     if sasl.mechanism_name() == Some(kerberos::MECHANISM) {
         if property(environment, "java.security.krb5.kdc").is_some() {
             warnings.push(format!(
@@ -55,7 +61,7 @@ pub(super) fn apply(options: &mut Options, has_login_module: bool, environment: 
 
 /// Returns true if the properties say who logs in, without a login module.
 fn names_identity(sasl: &SaslOptions) -> bool {
-    let (oauth, kerberos) = (&sasl.oauth, &sasl.kerberos);
+    let SaslOptions { oauth, kerberos, .. } = sasl;
     let has_token = oauth.token.is_some() || oauth.command.is_some();
     sasl.username.is_some() || has_token || kerberos.principal.is_some() || kerberos.keytab.is_some()
 }

@@ -226,10 +226,12 @@ impl Config {
         if !global.bootstrap.is_empty() {
             warnings.clear();
         }
+
         let mut properties = layers.properties_of_environment();
         let command_config = global.command_config.as_deref().map(property_file::read).transpose()?;
         let command_config = Secret::new(command_config.unwrap_or_default());
         properties.extend(layers.properties_of_flags(command_config.expose(), &mut warnings)?);
+
         let explicit = take_bootstrap(&mut properties);
         let (bootstrap, entry, unusable) =
             match layers.bootstrap(named.as_ref(), explicit.clone(), &properties) {
@@ -244,6 +246,7 @@ impl Config {
         if entry.is_none() {
             properties.splice(0..0, layers.properties_of_dev_cluster(&bootstrap.value));
         }
+
         let safety = entry.as_ref().map(|(_, _, entry)| entry.safety.clone()).unwrap_or_default();
         let expectations =
             Arc::new(entry.as_ref().map(|(_, _, entry)| entry.expectations.clone()).unwrap_or_default());
@@ -257,6 +260,7 @@ impl Config {
             properties.splice(0..0, weakest);
             SourcedValue { value: ChosenContext { name, is_dev: entry.is_dev() }, source }
         });
+
         let mut config = Self {
             bootstrap,
             context,
@@ -309,6 +313,7 @@ impl Config {
         else {
             return Ok(());
         };
+
         let addresses = |servers: &[String]| -> Vec<Option<Address>> {
             servers.iter().map(|server| server.parse().ok()).collect()
         };
@@ -316,7 +321,9 @@ impl Config {
         if !other.source.is_of_command_line() || addresses(&other.value).iter().any(|a| own.contains(a)) {
             return Ok(());
         }
-        let (name, source) = (&context.value.name, &other.source);
+
+        let name = &context.value.name;
+        let source = &other.source;
         let message = format!("context \"{name}\" and bootstrap.servers of {source} name different clusters");
         Err(CliError::usage(message).hint("use only one of them, or select the brokers with -b"))
     }
@@ -444,6 +451,7 @@ impl Layers<'_> {
             Some(name) => self.of_context(name)?.1,
             None => None,
         };
+
         let flags = &self.global.bootstrap;
         if !flags.is_empty() {
             return Ok((
@@ -454,6 +462,7 @@ impl Layers<'_> {
         if let Some(name) = named.filter(|name| matches!(name.source, ValueSource::Flag(_))) {
             return self.of_context(name);
         }
+
         let (typed, of_environment) = match explicit {
             Some(servers) if servers.source.is_of_command_line() => (Some(servers), None),
             other => (None, other),
@@ -466,6 +475,7 @@ impl Layers<'_> {
         {
             return Ok((bootstrap, chosen));
         }
+
         self.refuse_empty("KR_CONTEXT", "the name of a context")?;
         if let Some(name) = named.filter(|name| !name.source.is_default()) {
             return self.of_context(name);
@@ -475,6 +485,7 @@ impl Layers<'_> {
         {
             return Err(without_servers(file, properties));
         }
+
         if self.global.config.is_none() {
             self.refuse_empty("KR_CONFIG", "the path of a configuration")?;
         }
@@ -486,6 +497,7 @@ impl Layers<'_> {
         {
             return Err(CliError::new(Kind::Config, format!("$KR_CONFIG is {file}, which does not exist")));
         }
+
         if let Some(bootstrap) = self.of_variables(["KAFKA_BOOTSTRAP_SERVERS", "KAFKA_BROKERS"])? {
             return Ok((bootstrap, None));
         }
@@ -566,11 +578,13 @@ impl Layers<'_> {
             warnings.extend(repeated.iter().map(|warning| format!("{}: {warning}", file.display())));
             properties.extend(pairs.into_iter().map(property));
         }
+
         for flag in &self.global.properties {
             let Some((key, value)) = flag.split_once('=') else {
                 return Err(CliError::usage(format!("-X {flag} is not KEY=VALUE")));
             };
-            let (key, value) = (key.trim().to_owned(), value.to_owned());
+            let key = key.trim().to_owned();
+            let value = value.to_owned();
             if secrets::is_literal(&key, &value) {
                 let message =
                     format!("-X {key}: every user of this machine can read secrets on the command line");
@@ -580,6 +594,7 @@ impl Layers<'_> {
             }
             properties.push(Property { key, value: SourcedValue { value, source: ValueSource::Flag("-X") } });
         }
+
         properties.extend(tunnel::properties_of_options(self.global)?);
         properties.extend(services::properties_of_options(self.global)?);
         Ok(properties)

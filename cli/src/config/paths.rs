@@ -50,6 +50,7 @@ impl PathBase<'_> {
 pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) -> String {
     let path = |text: &str| replace(Path::new(text.trim())).display().to_string();
     let value = providers::with_paths(value, &path);
+
     // In librdkafka, `probe` selects the authorities of the system.
     let is_file = !matches!(value.trim(), "" | "probe") && !value.starts_with("${");
     let is_path = match key {
@@ -61,6 +62,7 @@ pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) ->
     if is_file && is_path {
         return path(&value);
     }
+
     match key {
         "sasl.oauthbearer.token.endpoint.url" => match value.trim().strip_prefix("file:") {
             Some(file) if !file.starts_with(['/', '$']) => format!("file:{}", path(file)),

@@ -81,7 +81,9 @@ pub fn read(path: &Path) -> Result<String, CliError> {
 /// Keeps the last value of each key, as Java and librdkafka do. Also returns a warning for each key that has different
 /// values.
 pub fn last_values(pairs: Vec<(String, String)>) -> (Vec<(String, String)>, Vec<String>) {
-    let (mut last, mut repeated, mut kept) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+    let mut last = BTreeMap::new();
+    let mut repeated = BTreeSet::new();
+    let mut kept = Vec::new();
     for (key, value) in pairs.into_iter().rev() {
         match last.get(&key) {
             Some(later) if *later != value => _ = repeated.insert(shown_key(&key, &value).to_owned()),
@@ -93,6 +95,7 @@ pub fn last_values(pairs: Vec<(String, String)>) -> (Vec<(String, String)>, Vec<
         }
     }
     kept.reverse();
+
     let warning = |key| format!("{key} is set more than once; the last value applies");
     (kept, repeated.into_iter().map(warning).collect())
 }

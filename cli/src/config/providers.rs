@@ -45,7 +45,8 @@ fn variables(value: &str) -> impl Iterator<Item = Variable<'_>> {
 
 /// Replaces each variable for which `replace` returns a text.
 fn replace_variables(value: &str, mut replace: impl FnMut(&Variable<'_>) -> Option<String>) -> String {
-    let (mut replaced, mut from) = (String::new(), 0);
+    let mut replaced = String::new();
+    let mut from = 0;
     for variable in variables(value) {
         if let Some(text) = replace(&variable) {
             replaced.extend([&value[from..variable.range.start], text.as_str()]);
@@ -116,6 +117,7 @@ impl<'a> Providers<'a> {
         let class = self.setting(provider, "class");
         let class = class.ok_or_else(|| format!("{PROVIDERS}.{provider}.class is missing"))?;
         let path = base.locate(Path::new(path));
+
         match class.rsplit('.').next() {
             Some("FileConfigProvider") => {
                 let pairs = properties::parse(&self.read(provider, &path, true)?);

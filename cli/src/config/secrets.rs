@@ -83,8 +83,11 @@ impl SecretReference {
             let within = key.map(|key| format!("#{key}")).unwrap_or_default();
             return format!("file:{}{within}", replace(&path).display());
         }
-        let entry = jaas::parse(value).ok().filter(|_| key == "sasl.jaas.config");
-        let Some(entry) = entry else { return value.to_owned() };
+        if key != "sasl.jaas.config" {
+            return value.to_owned();
+        }
+
+        let Ok(entry) = jaas::parse(value) else { return value.to_owned() };
         let option =
             |(name, value): &(String, String)| (name.clone(), Self::with_paths(name, value, replace));
         let options: Vec<(String, String)> = entry.options.iter().map(option).collect();

@@ -67,31 +67,37 @@ impl Config {
         lookup: &mut SecretResolver<'_>,
     ) -> Result<Vec<String>, CliError> {
         let Some(url) = self.service_url(service) else { return Ok(Vec::new()) };
+
         // The login that is stored with one server must not go to another.
         let is_replaced = |source: &ValueSource| {
             self.service_urls(service).any(|other| other.source == *source && other.value != url.value)
                 && (is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned()))
         };
+
         // A user and password replace the token of a source with lower precedence, and the other way round.
         let gives_login =
             |property: &Property| selects_login(service, &property.key) && !property.key.ends_with(".source");
-        let given = self.properties.iter().rposition(gives_login);
+        let last_login = self.properties.iter().rposition(gives_login);
         let is_overridden = |index: usize, source: &ValueSource| {
-            given.is_some_and(|given| index < given && self.properties[given].value.source != *source)
+            last_login.is_some_and(|last| index < last && self.properties[last].value.source != *source)
         };
+
         let applies = |(index, Property { key, value }): &(usize, &Property)| match key.as_str() {
             key if key == service.url_property() => std::ptr::eq(value, url),
             key if selects_login(service, key) && is_overridden(*index, &value.source) => false,
             key if service.has_login_property(key) => !is_replaced(&value.source),
             key => Service::of_property(key) == Some(service),
         };
-        let (providers, mut warnings) = (self.providers(), Vec::new());
+
+        let providers = self.providers();
+        let mut warnings = Vec::new();
         for (_, property) in self.properties.iter().enumerate().filter(applies) {
             let source = &property.value.source;
             let warning = set_property(options, property, &providers, lookup);
             let warning = warning.map_err(|error| error.hint(format!("set by {source}")))?;
             warnings.extend(warning.map(|warning| format!("{warning}, set by {source}")));
         }
+
         options.service_mut(service).is_of_cluster =
             url.source == self.bootstrap.source || is_of_context(&url.source);
         Ok(warnings)

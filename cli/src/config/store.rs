@@ -393,6 +393,7 @@ fn entry(item: &Item) -> Result<ContextEntry, String> {
             other => return Err(format!("unknown key `{other}`")),
         }
     }
+
     if entry.bootstrap_servers.is_empty() {
         return Err("`bootstrap_servers` is missing".to_owned());
     }

@@ -26,7 +26,8 @@ impl Config {
     /// because the servers may belong to another cluster. That of `-c` or `$KR_CONTEXT` does.
     pub fn tunnel(&self, lookup: &mut SecretResolver<'_>) -> Result<Tunnel, CliError> {
         self.check_proxies()?;
-        let (mut options, providers) = (Options::default(), self.providers());
+        let mut options = Options::default();
+        let providers = self.providers();
         for property in self.properties.iter().filter(|property| tunnel::is_property(&property.key)) {
             let source = &property.value.source;
             if self.names_cluster() || !matches!(source, ValueSource::Context { .. }) {

@@ -109,14 +109,15 @@ pub fn kcl(document: &Value, root: &str) -> Vec<ImportedContext> {
         }
         cluster.finish()
     };
+
     let current = text(document, "current_profile");
-    let one = |(name, entry): (&String, &Value)| ImportedContext {
+    let read_profile = |(name, entry): (&String, &Value)| ImportedContext {
         is_current: current.as_ref() == Some(name),
         name: Some(name.clone()),
         ..read(entry, &child(&child(root, "profiles"), name))
     };
     let mut found: Vec<ImportedContext> =
-        document["profiles"].as_object().into_iter().flatten().map(one).collect();
+        document["profiles"].as_object().into_iter().flatten().map(read_profile).collect();
     if any_case(document, "seed_brokers").is_some() {
         found.push(ImportedContext { is_current: found.is_empty(), ..read(document, root) });
     }

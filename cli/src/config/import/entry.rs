@@ -47,7 +47,8 @@ pub fn scalar(value: &Value) -> Option<String> {
 fn collect<'a>(section: &'a Value, prefix: &str, pointer: &str, settings: &mut Vec<Setting<'a>>) {
     for (key, value) in section.as_object().into_iter().flatten() {
         if !value.is_null() && *value != "" && !value.as_array().is_some_and(Vec::is_empty) {
-            let (name, pointer) = (format!("{prefix}{key}"), child(pointer, key));
+            let name = format!("{prefix}{key}");
+            let pointer = child(pointer, key);
             collect(value, &format!("{name}."), &pointer, settings);
             settings.push(Setting { name, pointer, value });
         }
@@ -129,7 +130,8 @@ impl<'a> ClusterEntry<'a> {
     /// Imports a setting as a secret property.
     pub fn secret(&mut self, name: &str, property: &str) {
         let Some(setting) = self.take(name) else { return };
-        let (Some(value), location) = (scalar(setting.value), Some(setting.pointer.clone())) else { return };
+        let Some(value) = scalar(setting.value) else { return };
+        let location = Some(setting.pointer.clone());
         self.imported.secrets.push(FoundSecret { property: property.to_owned(), value, location });
     }
 

@@ -100,6 +100,7 @@ pub fn read(
         ImportFormat::Kcl => documents::kcl,
         ImportFormat::Kaf => documents::kaf,
     };
+
     let failed =
         |why: String| CliError::new(Kind::Config, format!("cannot import {}: {why}", file.display()));
     let text = property_file::read_secret_file(file, false).map_err(failed)?;
@@ -111,6 +112,7 @@ pub fn read(
     if format == ImportFormat::Kafkactl {
         documents::select_kafkactl_context(&mut found, file);
     }
+
     let base = PathBase { environment, beside: file.parent() };
     for imported in &mut found {
         imported.properties.iter_mut().for_each(|(key, value)| *value = base.absolute(key, value));
@@ -169,12 +171,12 @@ pub fn place_secrets(
             (SecretDestination::Directory(dir), _) => {
                 let file = dir.join(secret_file(name, key));
                 // Other properties can refer only to a key of a properties file.
-                let (content, within) = match properties::is_secret(key) {
-                    true => (secret.value.clone(), String::new()),
-                    false => {
-                        (format!("{key}={}\n", super::export::escaped(&secret.value)), format!("#{key}"))
-                    }
+                let (content, within) = if properties::is_secret(key) {
+                    (secret.value.clone(), String::new())
+                } else {
+                    (format!("{key}={}\n", super::export::escaped(&secret.value)), format!("#{key}"))
                 };
+
                 if !is_dry_run {
                     secrets::store(&file, &content)?;
                 }

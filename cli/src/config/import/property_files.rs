@@ -13,6 +13,7 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
     let mut imported = ImportedContext { is_current: true, ..ImportedContext::default() };
     let (pairs, repeated) = property_file::last_values(syntax.parse(text));
     imported.notes = repeated;
+
     // A reference to the file is resolved in the syntax that its names indicate.
     let referenced = property_file::parse(text);
     let mut ignored = Vec::new();
@@ -36,6 +37,7 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
             imported.set(&key, base.absolute(&key, &value));
         }
     }
+
     if !ignored.is_empty() {
         imported.note(format!("ignored properties without effect here: {}", ignored.join(", ")));
     }
