@@ -83,12 +83,8 @@ async fn worker_addresses(client: &Client) -> BTreeSet<(String, String)> {
     for group in groups.into_iter().filter(|group| group.protocol_type == "connect").take(SUGGESTIONS_MAX) {
         let Ok(described) = client.describe_group(&group.id).await else { continue };
         let address = described.members.iter().find_map(|member| {
-            member
-                .client_id
-                .strip_prefix("connect-")?
-                .parse::<Address>()
-                .ok()
-                .filter(|_| member.client_id.contains(':'))
+            let address = member.client_id.strip_prefix("connect-")?;
+            if address.contains(':') { address.parse::<Address>().ok() } else { None }
         });
         found.extend(address.map(|address| (group.id, address.to_string())));
     }

@@ -17,7 +17,9 @@ impl Context {
 
     /// Returns the source of the same hints for a poller.
     pub(crate) fn adviser(&self) -> Adviser {
-        let (global, config, target) = (self.global.clone(), self.config.clone(), self.hint_target());
+        let global = self.global.clone();
+        let config = self.config.clone();
+        let target = self.hint_target();
         Adviser::new(move |error| {
             let hints =
                 error.hint().map(str::to_owned).into_iter().chain(address_hints(&global, &config, error));
@@ -31,12 +33,15 @@ fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<Str
         return vec!["the address was set by --bootstrap-controller".to_owned()];
     }
     let source = &config.bootstrap.source;
-    let mut hints = vec![match source.is_default() {
-        true => format!("no cluster is selected, so {DEFAULT_BOOTSTRAP} was tried"),
-        false => format!("the address was set by {source}"),
+    let mut hints = vec![if source.is_default() {
+        format!("no cluster is selected, so {DEFAULT_BOOTSTRAP} was tried")
+    } else {
+        format!("the address was set by {source}")
     }];
-    let of_proxy = config.proxy_advice().filter(|_| Kind::from(error.class()) == Kind::Unreachable);
-    hints.extend(of_proxy.or_else(|| match &config.context {
+
+    let is_unreachable = Kind::from(error.class()) == Kind::Unreachable;
+    let proxy_hint = if is_unreachable { config.proxy_advice() } else { None };
+    hints.extend(proxy_hint.or_else(|| match &config.context {
         // A cluster that rejects a login is running.
         _ if error.is_failed_login() => None,
         Some(context) if context.value.is_dev => Some(format!(

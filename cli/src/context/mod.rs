@@ -186,8 +186,8 @@ impl Context {
         let mut options = self.options_of(&config)?;
         options.guard = Arc::new(Guard::strict(true));
         let client = Client::connect(options).await.map_err(|error| {
-            let (mut error, target) =
-                (CliError::from(error), Target::of(&global, &config, &self.environment));
+            let mut error = CliError::from(error);
+            let target = Target::of(&global, &config, &self.environment);
             error.hints.iter_mut().for_each(|hint| *hint = target.in_text(hint));
             error.hint(format!("the address was set by {}", config.bootstrap.source))
         })?;
@@ -224,6 +224,7 @@ impl Context {
                 Config::load(&global, &self.environment)?
             }
         };
+
         let mut options = self.options_of(&config)?;
         options.set_bootstrap(controllers).map_err(|error| {
             CliError::usage(error.to_string()).hint("the address was set by --controllers")
@@ -393,6 +394,7 @@ impl Context {
         let incomplete: Vec<Incomplete> = self.incomplete.iter().map(|(gap, _)| gap.clone()).collect();
         let failures: Vec<Failure> =
             report.failures.iter().map(|failure| self.shown_failure(failure)).collect();
+
         let target = self.hint_target();
         let items = TargetedItems { items: report.items, target: &target };
         let review = self.review.take();
@@ -403,6 +405,7 @@ impl Context {
             incomplete: &incomplete,
             ..report
         };
+
         let destination = Destination {
             context: self.config.context_name(),
             coloured: self.is_coloured(),
@@ -419,6 +422,7 @@ impl Context {
             _ => self.io.print(render::render(report, &self.view, destination)?)?,
         }
         self.io.flush()?;
+
         if let Some(warning) = crate::output::sort::warning(report.items, &self.view) {
             self.warn(&warning);
         }

@@ -68,7 +68,9 @@ pub fn open_journal_entry(
 
 /// Records the undo data of a completed part. It is kept if a later part fails or is interrupted.
 pub fn record_completed_part(context: &mut Context, undo: UndoData) {
-    if let Some(entry) = context.open_change.as_mut().filter(|_| !undo.is_empty()) {
+    if !undo.is_empty()
+        && let Some(entry) = &mut context.open_change
+    {
         entry.so_far = Some(match entry.so_far.take() {
             Some(before) => before.and(undo),
             None => undo,
@@ -93,7 +95,8 @@ pub fn record_intent(context: &mut Context, undo: UndoData) {
 /// Records in the journal that a change was interrupted, with the undo data of its completed parts.
 pub fn record_interruption(context: &mut Context, why: &CliError) {
     let Some(mut entry) = context.open_change.take() else { return };
-    let (at, failures) = (Timestamp::now().to_string(), vec![with_causes(why)]);
+    let at = Timestamp::now().to_string();
+    let failures = vec![with_causes(why)];
     let ended = ChangeEnd { at, outcome: Outcome::Unknown, failures, undo: entry.so_far.take() };
     entry.close(context, ended, None);
 }

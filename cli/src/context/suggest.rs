@@ -47,15 +47,18 @@ pub(crate) async fn names(outcome: Result<Exit, CliError>, context: &mut Context
 
 async fn proposals(unknown: &[ResourceName], context: &mut Context) -> Vec<String> {
     let Ok(client) = context.client().await else { return Vec::new() };
-    let (mut topics, mut groups) = (Vec::new(), Vec::new());
+
+    let mut topics = Vec::new();
     if unknown.iter().any(|name| matches!(name, ResourceName::Topic(_))) {
         let listed = client.list_topics().await.unwrap_or_default();
         topics = listed.into_iter().map(|topic| topic.name).collect();
     }
+    let mut groups = Vec::new();
     if unknown.iter().any(|name| matches!(name, ResourceName::Group(_))) {
         let listed = client.list_groups().await.map(|(groups, _)| groups).unwrap_or_default();
         groups = listed.into_iter().map(|group| group.id).collect();
     }
+
     let propose = |unknown: &ResourceName| {
         let (name, known) = match unknown {
             ResourceName::Topic(name) if name.contains('*') => {
