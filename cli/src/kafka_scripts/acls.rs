@@ -29,12 +29,14 @@ fn constant(name: &str) -> String {
 
 impl ListedAcl {
     fn resource(&self) -> String {
-        let (kind, pattern) = (constant(&self.resource_type), constant(&self.pattern));
+        let kind = constant(&self.resource_type);
+        let pattern = constant(&self.pattern);
         format!("ResourcePattern(resourceType={kind}, name={}, patternType={pattern})", self.resource_name)
     }
 
     fn entry(&self) -> String {
-        let (operation, permission) = (constant(&self.operation), constant(&self.permission));
+        let operation = constant(&self.operation);
+        let permission = constant(&self.permission);
         format!(
             "(principal={}, host={}, operation={operation}, permissionType={permission})",
             self.principal, self.host
@@ -47,6 +49,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     options.rename("authorizer-properties", "zookeeper");
     let action = options.action("add list remove")?;
+
     let mut line = resources(options);
     let pattern = options.value("resource-pattern-type")?.map(|name| name.to_lowercase());
     match (action, pattern.as_deref().unwrap_or("literal")) {
@@ -61,14 +64,20 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     if action == "list" {
         return list(call, &words(&line)).await;
     }
+
     line.push("--unsafe".to_owned());
-    line.extend((options.flag("force") || action == "add").then(|| "--yes".to_owned()));
+    if options.flag("force") || action == "add" {
+        line.push("--yes".to_owned());
+    }
     let mut entries = entries(options);
     if entries.is_empty() && action == "add" {
         return Err(options.missing("--allow-principal or --deny-principal").into());
     }
     // Without a principal, all ACLs of the resource are removed.
-    entries.resize(entries.len().max(1), Vec::new());
+    if entries.is_empty() {
+        entries.push(Vec::new());
+    }
+
     call.connect().await?;
     for entry in entries {
         let acls: Vec<ListedAcl> = call.items(&[words(&line), words(&entry)].concat()).await?;

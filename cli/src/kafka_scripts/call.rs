@@ -69,9 +69,8 @@ impl Call {
     pub(super) fn select_cluster(&mut self) -> Result<(), CliError> {
         let options = &mut self.options;
         let addresses = |list: Option<String>| -> Vec<String> {
-            let complete = |address: String| match address.starts_with(':') {
-                true => format!("localhost{address}"),
-                false => address,
+            let complete = |address: String| {
+                if address.starts_with(':') { format!("localhost{address}") } else { address }
             };
             split(&list.unwrap_or_default()).into_iter().map(complete).collect()
         };
@@ -87,6 +86,7 @@ impl Call {
         let has_address = !global.bootstrap.is_empty() || !global.bootstrap_controllers.is_empty();
         let has_zookeeper = options.flag("zookeeper z");
         options.finish()?;
+
         let config = Config::load(&global, &self.context.environment)?;
         // In the container of the broker, ZooKeeper stands for the cluster of that container.
         let is_own = has_zookeeper && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev);
@@ -94,7 +94,9 @@ impl Call {
             let error = options.missing("the address of a broker");
             return Err(error.hint("use --bootstrap-server HOST:PORT; the cluster has no ZooKeeper"));
         }
-        (self.context.global, self.context.config) = (global, config);
+
+        self.context.global = global;
+        self.context.config = config;
         Ok(())
     }
 

@@ -76,7 +76,9 @@ pub(super) async fn api_versions(call: &mut Call) -> Result<(), ScriptError> {
             ranges.iter().filter(|range| range.node == id).map(|range| (range.key, range_line(range))),
         );
         let lines: Vec<String> = lines.into_values().collect();
-        let (address, rack) = (address.unwrap_or_default(), rack.as_deref().unwrap_or("null"));
+
+        let address = address.unwrap_or_default();
+        let rack = rack.as_deref().unwrap_or("null");
         call.print(&format!(
             "{address} (id: {id} rack: {rack} isFenced: false) -> (\n{}\n)",
             lines.join(",\n")
@@ -139,13 +141,16 @@ pub(super) async fn ready(call: &mut Call) -> Result<(), ScriptError> {
         call.context.note("the cluster needs no ZooKeeper, so it is not checked");
         return Ok(());
     }
+
     let mut number = || call.options.operand().and_then(|word| word.parse::<u32>().ok());
     let (Some(wanted), Some(seconds)) = (number(), number()) else {
         return Err(call.options.missing("the number of brokers and a timeout in seconds").into());
     };
     call.options.rename("config", "command-config");
     call.select_cluster()?;
-    let (began, timeout) = (Instant::now(), Duration::from_secs(seconds.into()));
+
+    let began = Instant::now();
+    let timeout = Duration::from_secs(seconds.into());
     call.wait_for_broker(timeout).await?;
     loop {
         match active_brokers(call).await?.len() {

@@ -28,6 +28,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
             describe(call, kind, name).await
         };
     }
+
     let added = pairs("--add-config", &options.value("add-config")?.unwrap_or_default())?;
     let deleted =
         options.values("delete-config").iter().flat_map(|keys| crate::config::split(keys)).collect();
@@ -42,6 +43,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         }
         EntityName::All => return Err(options.missing("--entity-name").into()),
     };
+
     if has_quotas {
         users::alter(call, kind, &name, &edits).await?;
     } else {
@@ -91,18 +93,20 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
             .collect(),
         (EntityName::All, _) => return Err(call.options.missing("--entity-name").into()),
     };
+
     for name in names {
         let Entity(target) = format!("{kind}/{name}").parse().map_err(CliError::usage)?;
         let mut entries = entries(call, &target).await?;
         entries.retain(|entry| shows_all || entry.source == target.own_source());
         entries.sort_by(|a, b| a.name.cmp(&b.name));
+
         call.print_escaped(&match target {
             ConfigTarget::BrokerDefault => "Default configs for brokers in the cluster are:".to_owned(),
             _ => format!("{} configs for {kind} {name} are:", if shows_all { "All" } else { "Dynamic" }),
         })?;
         for ConfigEntry { name, value, is_sensitive, synonyms, .. } in entries {
-            let (value, synonyms) =
-                (value.as_deref().unwrap_or("null"), synonyms.iter().map(synonym).collect::<Vec<_>>());
+            let value = value.as_deref().unwrap_or("null");
+            let synonyms: Vec<_> = synonyms.iter().map(synonym).collect();
             call.print_escaped(&format!(
                 "  {name}={value} sensitive={is_sensitive} synonyms={{{}}}",
                 synonyms.join(", ")

@@ -51,10 +51,10 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let topic = pattern.is_none().then(|| options.required("topic")).transpose()?;
     let partition = options.number("partition")?;
     let start = start(options, partition.is_some())?;
-    let (group, isolation) = (options.value("group")?, options.value("isolation-level")?);
+
     let keys = [
-        ("group.id", group),
-        ("isolation.level", isolation),
+        ("group.id", options.value("group")?),
+        ("isolation.level", options.value("isolation-level")?),
         ("auto.offset.reset", None),
         ("enable.auto.commit", None),
     ];
@@ -62,21 +62,19 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     call.connect().await?;
     let [group, isolation, reset, commits] =
         given.map(|(key, value)| value.or(call.property(key).map(str::to_owned)));
-    let start = start.unwrap_or(if reset.as_deref() == Some("earliest") {
-        StartAt::Earliest
-    } else {
-        StartAt::Latest
-    });
+
+    let default_start =
+        if reset.as_deref() == Some("earliest") { StartAt::Earliest } else { StartAt::Latest };
+    let start = start.unwrap_or(default_start);
     let isolation = match isolation.as_deref() {
         None | Some("read_uncommitted") => IsolationLevel::ReadUncommitted,
         Some("read_committed") => IsolationLevel::ReadCommitted,
         Some(_) => {
-            return Err(call
-                .options
-                .missing("read_committed or read_uncommitted as the isolation level")
-                .into());
+            let expected = "read_committed or read_uncommitted as the isolation level";
+            return Err(call.options.missing(expected).into());
         }
     };
+
     let topics = match topic {
         Some(topic) => create_if_missing(call, &topic).await.map(|()| vec![topic])?,
         None => matching(call, pattern.as_deref(), false).await?,
@@ -84,6 +82,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     if topics.is_empty() {
         return Err(CliError::failed("no topic matches --include").into());
     }
+
     let consumer = ConsumerOptions { isolation, ..ConsumerOptions::default() };
     let mut reading = Reading {
         formatter,
@@ -154,7 +153,8 @@ async fn assigned_consumer(
     let client = call.context.client().await?;
     let mut consumer = Consumer::new(&client, options);
     for (name, described) in client.describe_topics(&super::call::words(topics)).await? {
-        let (name, count) = (Arc::<str>::from(name), described?.partitions.len());
+        let name = Arc::<str>::from(name);
+        let count = described?.partitions.len();
         let chosen = (0..count).filter(|index| partition.is_none_or(|wanted| wanted == *index as i64));
         let plans: Vec<ReadPlan> = chosen.map(|index| plan(&name, index, start)).collect();
         match partition {
@@ -231,7 +231,10 @@ impl Reading {
             Ok(())
         })
         .await;
-        self.positions.retain(|_, _| commits);
+
+        if !commits {
+            self.positions.clear();
+        }
         let leaving = async { member.commit(&self.positions).await.and(member.leave().await) };
         if outcome.is_err() {
             signals::leave(leaving).await;
@@ -254,9 +257,11 @@ impl Reading {
             let partition = TopicPartition::new(Arc::<str>::from(&*row.topic), PartitionId(row.partition));
             let start =
                 if options.start == StartAt::Earliest { row.start } else { row.stable_end.or(row.end) };
-            self.positions.extend(
-                start.filter(|_| assigned.contains(&partition)).map(|start| (partition, Offset(start))),
-            );
+            if let Some(start) = start
+                && assigned.contains(&partition)
+            {
+                self.positions.insert(partition, Offset(start));
+            }
         }
         Ok(())
     }
@@ -271,7 +276,9 @@ impl Reading {
             }
             _ => return Ok(()),
         };
-        let (io, mut next) = (&mut call.context.io, chunk.next);
+
+        let io = &mut call.context.io;
+        let mut next = chunk.next;
         for record in chunk.to_records()? {
             if self.limit == Some(self.count) {
                 next = record.offset;
@@ -281,6 +288,7 @@ impl Reading {
             io.print(line.map_err(|error| CliError::failed(error.to_string()))?)?;
             self.count += 1;
         }
+
         io.flush()?;
         self.last_record = Instant::now();
         self.positions.insert(chunk.topic_partition, next);

@@ -107,6 +107,7 @@ impl Script {
             Ok(None) => return Exit::DONE,
             Err(error) => return exit_code(error::report(self.with_translation(error, words), &mut io)),
         };
+
         let context = Context::new(program, GlobalArgs::default(), config, environment, io);
         let mut call = Call { options, context };
         let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
@@ -118,6 +119,7 @@ impl Script {
             }
             Err(error) => Err(CliError::internal("cannot start the runtime").caused_by(error).into()),
         };
+
         match outcome.and(call.context.io.flush().map_err(ScriptError::from)) {
             Ok(()) => Exit::DONE,
             Err(ScriptError::Reported(_)) => Exit::FAILED,
@@ -136,7 +138,7 @@ impl Script {
         let typed = words.iter().map(|word| word.to_string_lossy().into_owned());
         let typed: Vec<String> = [self.name.to_owned()].into_iter().chain(typed).collect();
         let has_password = typed.iter().any(|word| word.to_lowercase().contains("password"));
-        if let Some(at) = error.hints.iter().position(|hint| *hint == self.hint()).filter(|_| !has_password) {
+        if !has_password && let Some(at) = error.hints.iter().position(|hint| *hint == self.hint()) {
             let guess = Guess::of(&crate::parse::tree::full(), &typed);
             let replaced = if guess.hints().is_empty() { at + 1..at + 1 } else { at..at + 1 };
             error.hints.splice(replaced, guess.hints_or_help());

@@ -31,16 +31,21 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         }
     };
     let partitions = options.translated("partitions", "partition");
-    let (pattern, has_internal) = (options.value("topic")?, !options.flag("exclude-internal-topics"));
+    let pattern = options.value("topic")?;
+    let has_internal = !options.flag("exclude-internal-topics");
+
     call.connect().await?;
     let topics = matching(call, pattern.as_deref(), has_internal).await?;
     if topics.is_empty() {
         return Err(CliError::failed("no topic matches").into());
     }
+
     let line =
         [&["offset", "list", "--at", &position], &words(&partitions)[..], &["--"], &words(&topics)].concat();
     for ListedOffset { topic, partition, offset } in call.items(&line).await? {
-        offset.map_or(Ok(()), |offset| call.print_escaped(&format!("{topic}:{partition}:{offset}")))?;
+        if let Some(offset) = offset {
+            call.print_escaped(&format!("{topic}:{partition}:{offset}"))?;
+        }
     }
     Ok(())
 }

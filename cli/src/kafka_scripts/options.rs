@@ -44,6 +44,7 @@ impl ScriptOptions {
                 options.operands.push(word);
                 continue;
             }
+
             let (typed, attached) =
                 word.split_once('=').map_or((&*word, None), |(name, value)| (name, Some(value)));
             let option =
@@ -185,15 +186,22 @@ impl Properties for OptionProperties<'_> {
 /// Finds an option by its name, or by a start that no other option has.
 fn find(known: &'static str, typed: &str) -> Option<&'static str> {
     let exact = known.split_whitespace().find(|option| option.trim_end_matches(['=', '?']) == typed);
+    if exact.is_some() {
+        return exact;
+    }
+
     let mut longer = known.split_whitespace().filter(|option| typed.len() > 1 && option.starts_with(typed));
-    exact.or_else(|| longer.next().filter(|_| longer.next().is_none()))
+    let first = longer.next()?;
+    let is_ambiguous = longer.next().is_some();
+    if is_ambiguous { None } else { Some(first) }
 }
 
 /// Parses `KEY=VALUE,KEY=[VALUE,VALUE]`, and removes the brackets or quotes around each value. The error does not repeat
 /// the text, which may have a password.
 pub(super) fn pairs(option: &str, text: &str) -> Result<Vec<(String, String)>, CliError> {
     let invalid = || CliError::usage(format!("the value of {option} is not KEY=VALUE,KEY=[VALUE,VALUE]"));
-    let (mut found, mut rest) = (Vec::new(), text.trim());
+    let mut found = Vec::new();
+    let mut rest = text.trim();
     while !rest.is_empty() {
         let (key, after) = rest.split_once('=').ok_or_else(invalid)?;
         let (value, after) = match (after.strip_prefix('['), after.strip_prefix('"')) {

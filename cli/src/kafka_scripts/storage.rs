@@ -45,7 +45,10 @@ impl ScramFields {
             ScramMechanism::named(mechanism).and_then(|mechanism| Hash::from_wire(mechanism.to_wire()));
         let hash =
             hash.ok_or_else(|| options.missing("SCRAM-SHA-256 or SCRAM-SHA-512 for each credential"))?;
-        let (mut name, mut password, mut iterations) = (name.map(str::to_owned), None, MIN_ITERATIONS);
+
+        let mut name = name.map(str::to_owned);
+        let mut password = None;
+        let mut iterations = MIN_ITERATIONS;
         for (key, value) in pairs(mechanism, text)? {
             match key.as_str() {
                 "name" if name.is_none() => name = Some(value),
@@ -60,6 +63,7 @@ impl ScramFields {
                 _ => return Err(options.unsupported("fields other than name, password and iterations")),
             }
         }
+
         let (name, password) = name.zip(password).ok_or_else(|| options.missing("a name and a password"))?;
         Ok(Self { name, hash, password, iterations })
     }

@@ -104,18 +104,22 @@ pub(super) async fn matching(
 
 /// Connects, and returns the topics of `--topic`. It is an error if there is none, except with `--if-exists`.
 async fn existing(call: &mut Call, pattern: Option<String>) -> Result<Vec<String>, ScriptError> {
-    let (is_optional, has_internal) =
-        (call.options.flag("if-exists"), !call.options.flag("exclude-internal"));
+    let is_optional = call.options.flag("if-exists");
+    let has_internal = !call.options.flag("exclude-internal");
     call.connect().await?;
     let names = matching(call, pattern.as_deref(), has_internal).await?;
-    match pattern.filter(|_| names.is_empty() && !is_optional) {
-        Some(pattern) => Err(CliError::failed(format!("topic '{pattern}' does not exist")).into()),
-        None => Ok(names),
+    if names.is_empty()
+        && !is_optional
+        && let Some(pattern) = pattern
+    {
+        return Err(CliError::failed(format!("topic '{pattern}' does not exist")).into());
     }
+    Ok(names)
 }
 
 async fn list(call: &mut Call) -> Result<(), ScriptError> {
-    let (pattern, has_internal) = (call.options.value("topic")?, !call.options.flag("exclude-internal"));
+    let pattern = call.options.value("topic")?;
+    let has_internal = !call.options.flag("exclude-internal");
     call.connect().await?;
     let names = matching(call, pattern.as_deref(), has_internal).await?;
     call.print(&names.join("\n"))
@@ -174,6 +178,7 @@ fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrid
         partitions.len(),
         configs.join(",")
     );
+
     let known = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
     let row = |partition: &DescribedPartition| {
         format!(
@@ -186,17 +191,20 @@ fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrid
             known(&partition.last_known_eligible),
         )
     };
+
     let min_isr = topic.configs.iter().flatten().find(|config| config.name == "min.insync.replicas");
     let min_isr = min_isr.and_then(|config| config.value.as_ref()?.parse().ok()).unwrap_or(1);
     let is_shown = |partition: &&DescribedPartition| {
         !only_overrides && (filters.is_empty() || filters.iter().any(|filter| filter(partition, min_isr)))
     };
-    let summary = Some(summary).filter(|_| filters.is_empty() && !(only_overrides && configs.is_empty()));
+    let shows_summary = filters.is_empty() && !(only_overrides && configs.is_empty());
+    let summary = shows_summary.then_some(summary);
     summary.into_iter().chain(partitions.iter().filter(is_shown).map(row)).collect()
 }
 
 async fn alter(call: &mut Call) -> Result<(), ScriptError> {
-    let (pattern, count) = (call.options.required("topic")?, call.options.number("partitions")?);
+    let pattern = call.options.required("topic")?;
+    let count = call.options.number("partitions")?;
     let count = count.ok_or_else(|| call.options.missing("--partitions"))?.to_string();
     for name in existing(call, Some(pattern)).await? {
         call.change(&["topic", "add-partitions", "--yes", "--", &name, &count]).await?;

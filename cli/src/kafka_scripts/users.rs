@@ -102,6 +102,7 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
         ScramFields::parse(&call.options, mechanism, fields, Some(name))
     };
     let credentials = edits.added.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
+
     // In ZooKeeper mode, a broker's container can create users before it starts the broker.
     let is_broker = call
         .context
@@ -117,6 +118,7 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
             credentials.iter().for_each(|fields| format.add(fields.credential(fields.hash)))
         })?);
     }
+
     call.connect().await?;
     for ScramFields { hash, password, iterations, .. } in credentials {
         call.context.io.stdin = Some(Box::new(Cursor::new(password)));
@@ -126,17 +128,8 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
             .await?;
     }
     for mechanism in &edits.deleted {
-        call.change(&[
-            "user",
-            "delete",
-            "--yes",
-            "--unsafe",
-            "--mechanism",
-            &mechanism.to_lowercase(),
-            "--",
-            name,
-        ])
-        .await?;
+        let mechanism = mechanism.to_lowercase();
+        call.change(&["user", "delete", "--yes", "--unsafe", "--mechanism", &mechanism, "--", name]).await?;
     }
     Ok(())
 }
@@ -160,6 +153,7 @@ pub(super) async fn describe(call: &mut Call, kind: &str, selected: &EntityName)
     for (entity, values) in quotas {
         call.print_escaped(&format!("Quota configs for {entity} are {}", values.join(", ")))?;
     }
+
     let users: Vec<ListedUser> =
         if kind == "user" { call.items(&["user", "list"]).await? } else { Vec::new() };
     for ListedUser { name, credentials } in users.iter().filter(|user| selected.selects(Some(&user.name))) {
