@@ -142,12 +142,13 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
     let verbosity = context.global.verbose;
     context.rights = rights::Rights::of(matches);
+
     let outcome = context
         .environment
         .new_runtime()
         .map_err(|error| CliError::internal("cannot start the runtime").caused_by(error))
         .and_then(|runtime| {
-            let _said = tracing::subscriber::set_default(listener(verbosity));
+            let _subscriber = tracing::subscriber::set_default(listener(verbosity));
             let outcome = runtime.block_on(async {
                 commands::dev::warn_of_unused_options(&args::innermost(matches).0, &mut context);
                 if let Some(interval) = watch_option::interval(matches) {
@@ -162,6 +163,7 @@ fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Ex
             outcome
         })
         .and_then(|exit| context.io.flush().map(|()| exit));
+
     match outcome {
         Ok(exit) => exit,
         Err(error) => {
@@ -178,7 +180,9 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
     let (command, _) = args::innermost(matches);
     let is_json = context.view.format == output::Format::Json;
     let is_silent = matches!(error.kind, Kind::ClosedPipe | Kind::Interrupted);
-    if let Some(kind) = schemas::kind_of(&command).filter(|_| is_json && !is_silent)
+    if is_json
+        && !is_silent
+        && let Some(kind) = schemas::kind_of(&command)
         && let Ok(document) = output::json::failed(
             kind,
             context.config.context_name(),

@@ -95,8 +95,10 @@ impl ResendArgs {
             )
             .hint("select one record with --record"));
         }
+
         let window = window::of_options(self.offset.as_deref(), self.until.as_deref(), now)?.checked()?;
-        let (start, stop) = (self.offset.is_some().then_some(window.start), window.stop());
+        let start = self.offset.is_some().then_some(window.start);
+        let stop = window.stop();
         Ok(ResendRequest {
             topic: self.topic.as_str().into(),
             scope: match self.record {
@@ -202,12 +204,14 @@ async fn prepare(
     let has_fields = filter.as_ref().is_some_and(|filter| filter.fields() != Fields::default());
     let registry = if has_fields { context.registry()? } else { None };
     let mut decoder = RecordDecoder::new(DecoderOptions { registry, ..DecoderOptions::default() });
+
     let client = context.client().await?;
     let matches = async |record: &ConsumedRecord| match &filter {
         Some(filter) => test(filter, &mut decoder, record).await,
         None => Ok(true),
     };
     let plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
+
     warn_of_notices(&plan.tally, context);
     if plan.tally.done_before > 0 {
         let records = counted(plan.tally.done_before, "record");
@@ -229,6 +233,7 @@ async fn prepare(
             "warning: values start with a schema id, but --where has no schema registry to decode them",
         );
     }
+
     let resend = plan.describe(&client).await;
     let reviewed = change::review(context, Change::ResendRecords(resend.clone()).into()).await?;
     Ok((plan, resend, reviewed))
@@ -240,20 +245,23 @@ async fn test(
     decoder: &mut RecordDecoder,
     record: &ConsumedRecord,
 ) -> Result<bool, Box<Failure>> {
-    let (view, fields) = (record.borrow(), filter.fields());
+    let view = record.borrow();
+    let fields = filter.fields();
     while let Some(schema) = decoder.missing(&view, fields) {
         decoder.load(schema).await.map_err(|error| Failure::of_service("schema registry", &error))?;
     }
+
     let decoded = decoder.decode(&view, fields);
-    match (
-        filter.holds(&view, decoded),
-        RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure()),
-    ) {
-        (true, Some(why)) => {
-            Err(Box::new(Failure::new("NOT_DECODED", &*record.topic, format!("cannot test --where: {why}"))))
-        }
-        (holds, _) => Ok(holds),
+    let holds = filter.holds(&view, decoded);
+    let decode_failure = RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure());
+    if holds && let Some(why) = decode_failure {
+        return Err(Box::new(Failure::new(
+            "NOT_DECODED",
+            &*record.topic,
+            format!("cannot test --where: {why}"),
+        )));
     }
+    Ok(holds)
 }
 
 /// Sends the records. After an interrupt, the current round gets a short time to end.

@@ -35,17 +35,20 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
         }
         (recording, _) => recording,
     };
+
     if !context.io.stdin_is_terminal || !context.io.stdout_is_terminal {
         return Err(CliError::usage("`kr tui` needs a terminal for input and output")
             .hint("without a terminal, use `kr watch` for events and `kr doctor` for problems"));
     }
+
     kr_devcluster::release_unused_memory();
     let show = match recording {
         Some(recording) => recording.show(args.speed)?,
         None => {
             let contexts = ConfiguredContexts::new(context, args.read_only)?;
             let directory = context.environment.state_dir().map(|state| state.join("recordings"));
-            let store = directory.filter(|_| !args.no_record).map(|directory| RecordingStore { directory });
+            let store =
+                if args.no_record { None } else { directory.map(|directory| RecordingStore { directory }) };
             ScreenSource::Live {
                 access: Box::new(contexts.first.clone()),
                 contexts: Arc::new(contexts),
@@ -53,6 +56,7 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
             }
         }
     };
+
     let environment = &context.environment;
     let options = AppOptions {
         theme: theme(args, context.is_coloured(), environment),
@@ -62,6 +66,7 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
         directory: environment.current_dir().map_or_else(|| PathBuf::from("."), PathBuf::from),
         show,
     };
+
     crate::process::signals::stop_handling();
     app::run(options).await.map_err(|error| CliError::usage(format!("cannot use the terminal: {error}")))?;
     Ok(Exit::DONE)

@@ -261,18 +261,21 @@ impl Watch<'_> {
     }
 
     fn handle_message(&mut self, update: ClusterUpdate, context: &mut Context) -> Result<(), CliError> {
+        const WAITING_EVENTS_MAX: usize = 10_000;
+
         for gap in self.gaps_in(&update) {
             if self.gaps.len() < GAPS_MAX && self.gaps.insert(gap.clone()) {
                 context.warn(&format!("warning: {gap}"));
             }
         }
+
         match update {
             ClusterUpdate::Events(events) => {
                 let wanted = |event: &Event| self.wants(event);
                 let events: Vec<Event> = events.into_iter().filter(wanted).collect();
                 self.waiting.add(events, Instant::now());
                 // Only events within a batch are combined, so earlier batches can be printed.
-                if self.waiting.events.len() > 10_000 {
+                if self.waiting.events.len() > WAITING_EVENTS_MAX {
                     self.print(context)?;
                 }
             }
@@ -300,7 +303,7 @@ impl Watch<'_> {
     fn gaps_in(&self, update: &ClusterUpdate) -> Vec<String> {
         match update {
             ClusterUpdate::Observed(Observation::Hidden(seen)) => {
-                let groups = seen.value.groups.iter().filter(|_| self.args.wants_groups());
+                let groups = if self.args.wants_groups() { seen.value.groups.as_ref() } else { None };
                 seen.value.topics.iter().chain(groups).map(|hidden| format!("events of {hidden}")).collect()
             }
             ClusterUpdate::Observed(Observation::Groups(seen)) => {
@@ -428,6 +431,7 @@ fn detail(change: &Change) -> Value {
     let ids = |ids: &[kr_wire::ids::NodeId]| ids.iter().map(|id| id.0).collect::<Vec<_>>();
     let id = |id: &Option<kr_wire::ids::NodeId>| id.map(|id| id.0);
     let epoch = |epoch: &Option<kr_wire::ids::LeaderEpoch>| epoch.map(|epoch| epoch.0);
+
     match change {
         Change::Leader { from, to, from_epoch, to_epoch, is_unclean, .. } => json!({
             "from": id(from), "to": id(to), "from_epoch": epoch(from_epoch), "to_epoch": epoch(to_epoch),

@@ -71,27 +71,26 @@ pub(crate) fn shared_options() -> String {
 pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
     let SplitLine { command, path, .. } = SplitLine::of(root, words);
     let is_long = words.iter().any(|word| word == "--help");
-    let about = command.get_long_about().filter(|_| is_long).or(command.get_about());
-    let examples = command.get_after_long_help().filter(|_| is_long).or(command.get_after_help());
+    let long_about = if is_long { command.get_long_about() } else { None };
+    let about = long_about.or(command.get_about());
+    let long_examples = if is_long { command.get_after_long_help() } else { None };
+    let examples = long_examples.or(command.get_after_help());
     let examples = examples.map(ToString::to_string).unwrap_or_default();
     let omitted = if is_long { Vec::new() } else { rare_options(command, &examples) };
     let footer = footer(command, &omitted);
+
     let is_new = |global: &&Arg| command.get_arguments().all(|own| own.get_id() != global.get_id());
     let globals =
         root.get_arguments().filter(|arg| matches!(arg.get_short(), Some('b' | 'c'))).filter(is_new);
     let is_root = path.is_empty();
+    let is_hidden = |arg: &Arg| {
+        is_root || is_on_shared_page(arg) || omitted.iter().any(|rare| rare.get_id() == arg.get_id())
+    };
+
     let mut shown = command
         .clone()
         .args(globals)
-        .mut_args(|arg| {
-            match is_root
-                || is_on_shared_page(&arg)
-                || omitted.iter().any(|rare| rare.get_id() == arg.get_id())
-            {
-                true => arg.hide(true),
-                false => compact(arg, is_long),
-            }
-        })
+        .mut_args(|arg| if is_hidden(&arg) { arg.hide(true) } else { compact(arg, is_long) })
         .bin_name(format!("kr {}", path.join(" ")).trim_end())
         .disable_help_flag(true)
         .disable_version_flag(true)

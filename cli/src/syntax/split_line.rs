@@ -22,19 +22,27 @@ pub(crate) struct SplitLine<'c> {
 impl<'c> SplitLine<'c> {
     /// Follows the words as far as they name commands. The value of an option is never taken for a command.
     pub(crate) fn of(root: &'c Command, mut words: &[String]) -> Self {
-        let (mut command, mut leading, mut path, mut between) = (root, Vec::new(), Vec::new(), Vec::new());
-        while let Some(word) = words.first().filter(|_| command.has_subcommands()) {
+        let mut command = root;
+        let mut leading = Vec::new();
+        let mut path = Vec::new();
+        let mut between = Vec::new();
+        while command.has_subcommands()
+            && let Some(word) = words.first()
+        {
             if let Some(inner) = command.find_subcommand(word) {
                 path.push(inner.get_name().to_owned());
-                (command, words) = (inner, &words[1..]);
+                command = inner;
+                words = &words[1..];
                 continue;
             }
+
             let Some((option, rest)) =
                 option_in(root, word).and_then(|(_, length)| words.split_at_checked(length))
             else {
                 break;
             };
-            if path.is_empty() { &mut leading } else { &mut between }.extend_from_slice(option);
+            let options = if path.is_empty() { &mut leading } else { &mut between };
+            options.extend_from_slice(option);
             words = rest;
         }
         Self { command, leading, path, between, rest: words.to_vec() }

@@ -29,17 +29,21 @@ pub(super) struct Screen {
 impl Screen {
     /// Returns the text that draws a new run over the previous one.
     pub(super) fn draw(&mut self, title: &str, text: &str, size: Option<Size>, coloured: bool) -> String {
+        const CLEAR_REST_OF_LINE: &str = "\u{1b}[K";
+        const CLEAR_REST_OF_SCREEN: &str = "\u{1b}[J";
+
         let size = size.unwrap_or(Size { rows: 24, columns: 80 });
         let lines: Vec<&str> = text.lines().collect();
         let mut rows = vec![format!("{SAME}{title}")];
-        let mut left: Vec<Option<&String>> = self.last.iter().flatten().map(Some).collect();
+        let mut unmatched: Vec<Option<&String>> = self.last.iter().flatten().map(Some).collect();
         // Comparing a line takes a pass over the previous run, so only visible lines are compared.
         for (line, row) in lines.iter().zip(0_usize..) {
             rows.push(match &self.last {
-                Some(_) if row < usize::from(size.rows) => marked(line, &mut left, coloured),
+                Some(_) if row < usize::from(size.rows) => marked(line, &mut unmatched, coloured),
                 _ => format!("{SAME}{line}"),
             });
         }
+
         // The cursor needs its own row below the output.
         let most = usize::from(size.rows).saturating_sub(1).max(2);
         if rows.len() > most {
@@ -47,16 +51,20 @@ impl Screen {
             rows.truncate(most - 1);
             rows.push(format!("{SAME}… {hidden} more lines"));
         }
+
         let mut frame = String::new();
         if self.drawn > 0 {
-            frame.push_str(&format!("\u{1b}[{}A", self.drawn));
+            let cursor_up = format!("\u{1b}[{}A", self.drawn);
+            frame.push_str(&cursor_up);
         }
         frame.push('\r');
         for row in &rows {
             frame.push_str(&truncate_str(row, usize::from(size.columns), "…"));
-            frame.push_str("\u{1b}[K\n");
+            frame.push_str(CLEAR_REST_OF_LINE);
+            frame.push('\n');
         }
-        frame.push_str("\u{1b}[J");
+        frame.push_str(CLEAR_REST_OF_SCREEN);
+
         self.drawn = rows.len();
         self.last = Some(lines.iter().map(|line| strip_ansi_codes(line).into_owned()).collect());
         frame
@@ -68,32 +76,37 @@ impl Screen {
 /// The line is compared with an equal line of the previous run or, if there is none, with one that has the same first
 /// cell.
 fn marked(line: &str, left: &mut [Option<&String>], coloured: bool) -> String {
+    const REVERSE_ON: &str = "\u{1b}[7m";
+    const REVERSE_OFF: &str = "\u{1b}[27m";
+
     let bare = strip_ansi_codes(line);
     let same = left.iter_mut().find(|old| old.is_some_and(|old| *old == bare));
     if let Some(old) = same {
         *old = None;
         return format!("{SAME}{line}");
     }
+
     let own = cells(&bare);
     let first = own.first().map(|cell| cell.trim());
-    let is_kin = |old: &&mut Option<&String>| {
+    let has_same_first_cell = |old: &&mut Option<&String>| {
         old.is_some_and(|old| cells(old).first().map(|cell| cell.trim()) == first)
     };
-    let old = left.iter_mut().find(is_kin).and_then(Option::take);
+    let old = left.iter_mut().find(has_same_first_cell).and_then(Option::take);
     if !coloured {
         return format!("{CHANGED}{line}");
     }
-    let olds = old.map(|old| cells(old)).unwrap_or_default();
+
+    let old_cells = old.map(|old| cells(old)).unwrap_or_default();
     let mut shown = CHANGED.to_owned();
     for (index, cell) in own.iter().enumerate() {
-        let is_same = olds.get(index).is_some_and(|old| old.trim() == cell.trim());
+        let is_same = old_cells.get(index).is_some_and(|old| old.trim() == cell.trim());
         let text = cell.trim();
         if is_same || text.is_empty() {
             shown.push_str(cell);
         } else {
             let begin = cell.len() - cell.trim_start().len();
             let end = begin + text.len();
-            shown.push_str(&format!("{}\u{1b}[7m{text}\u{1b}[27m{}", &cell[..begin], &cell[end..]));
+            shown.push_str(&format!("{}{REVERSE_ON}{text}{REVERSE_OFF}{}", &cell[..begin], &cell[end..]));
         }
     }
     debug_assert_eq!(

@@ -105,23 +105,28 @@ async fn round(
 ) -> Result<RunResult, CliError> {
     let cli = Cli::from_arg_matches(matches)
         .map_err(|error| CliError::internal("cannot read the command line again").caused_by(error))?;
-    let (out, err) = (CapturedOutput::default(), CapturedOutput::default());
+
+    let out = CapturedOutput::default();
+    let err = CapturedOutput::default();
     let stdout = std::mem::replace(&mut context.io.stdout, Box::new(out.clone()));
     let stderr = std::mem::replace(&mut context.io.stderr, Box::new(err.clone()));
     context.io.stdin = stdin.again();
     context.watched = Some(Vec::new());
+
     let outcome = commands::run(cli.command, context).await;
     let is_interrupted = matches!(&outcome, Err(error) if error.kind == Kind::Interrupted);
-    let is_fatal = outcome.is_err();
+    let has_error = outcome.is_err();
     let exit = match outcome {
         Ok(exit) => exit,
         Err(error) => context.report_error(&error),
     };
+
     context.io.stdout = stdout;
     context.io.stderr = stderr;
     let items = context.watched.take().unwrap_or_default();
     let stdout = out.text();
-    let is_fatal = is_fatal || exit != Exit::DONE && stdout.is_empty() && items.is_empty();
+    let failed_without_output = exit != Exit::DONE && stdout.is_empty() && items.is_empty();
+    let is_fatal = has_error || failed_without_output;
     Ok(RunResult { stdout, stderr: err.text(), items, exit, is_interrupted, is_fatal })
 }
 
@@ -133,6 +138,7 @@ fn print(
 ) -> Result<(), CliError> {
     let now = Timestamp::now().round(jiff::Unit::Second).unwrap_or_else(|_| Timestamp::now());
     let shown = show_time(now.as_millisecond());
+
     match show {
         WatchOutput::Screen(screen) => {
             let title = format!("{shown}, every {interval:?}");

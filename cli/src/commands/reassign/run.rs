@@ -110,6 +110,7 @@ impl ReassignmentRow {
 pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError> {
     let wanted = files::read_plan(&args.file, context)?;
     let client = context.client_to_change().await?;
+
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     plan_cluster::refuse_hidden(&client, &plan_cluster, wanted.keys().map(|name| &*name.topic)).await?;
     if args.pause_on_urp
@@ -120,12 +121,13 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     }
     check(&wanted, &plan_cluster)?;
     check_directories(&client, &wanted, args.directory_throttle).await?;
+
     let under_way = client.list_reassignments(None).await?;
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
-    report
-        .items
-        .extend(done_before(&wanted, &moves).map(|change| ReassignmentRow::of(&change, "was already done")));
+    let already_done = done_before(&wanted, &moves);
+    report.items.extend(already_done.map(|change| ReassignmentRow::of(&change, "was already done")));
+
     let step = ReplicaMoves {
         moves: moves.clone(),
         how: args.execution_options(),
@@ -135,10 +137,13 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let reviewed =
         change::review(context, Intent { is_unsafe: args.is_unsafe, ..Change::MoveReplicas(step).into() })
             .await?;
-    let outcome = match args.no_wait {
-        _ if args.change.dry_run => "would be moved",
-        true => "started",
-        false => "done",
+
+    let outcome = if args.change.dry_run {
+        "would be moved"
+    } else if args.no_wait {
+        "started"
+    } else {
+        "done"
     };
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         let made = moves.iter().filter(|one| sent.is_made(&Target::Partition(one.partition.clone())));

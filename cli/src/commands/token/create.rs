@@ -79,13 +79,16 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         renewers: args.renewers.clone(),
         lifetime_ms: lifetime,
     };
-    let (reviewed, mut report) = (change::review(context, step.into()).await?, Report::default());
+    let reviewed = change::review(context, step.into()).await?;
+    let mut report = Report::default();
     let token = change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await?.token;
+
     let allowed = match &token {
         Some(token) => Some(token.max_ms.saturating_sub(token.issued_ms)),
         None => broker_number(&client, MAX_LIFETIME).await,
     };
     warn_if_capped(lifetime, allowed, context);
+
     report.items.push(TokenCreateRow {
         token: token.as_ref().map(TokenRow::of),
         hmac: token.map(|token| STANDARD.encode(&token.hmac)),

@@ -127,24 +127,27 @@ async fn run(
     if found.is_empty() {
         return context.show(&report);
     }
+
     let client = context.client().await?;
     let all = found.iter().map(|token| Token { id: token.id.clone(), hmac: token.hmac.to_vec() }).collect();
     let step = match expiry {
         ExpiryChange::Renew(period) => Change::RenewTokens(all, period),
         ExpiryChange::Expire(after) => Change::ExpireTokens(all, after),
     };
-    let (reviewed, now_ms, mut warnings) =
-        (change::review(context, step.into()).await?, Timestamp::now().as_millisecond(), Vec::new());
+    let reviewed = change::review(context, step.into()).await?;
+
+    let now_ms = Timestamp::now().as_millisecond();
+    let mut warnings = Vec::new();
     change::send(context, &reviewed, &change, &mut report, |report, sent| {
-        for (token, expires_ms) in
-            found.iter().filter_map(|token| Some((token, *sent.expiries_ms.get(&token.id)?)))
-        {
+        for token in &found {
+            let Some(&expires_ms) = sent.expiries_ms.get(&token.id) else { continue };
             warnings.extend(expiry.warning(token, now_ms, expires_ms));
             report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
         }
     })
     .await?;
     warn_each(context, warnings);
+
     if change.dry_run {
         predict(&client, &found, expiry, &mut report, context).await;
     }
@@ -213,12 +216,14 @@ async fn find_tokens(
 ) -> Result<Vec<SelectedToken>, CliError> {
     let missing = |what: String| Error::broker(what, ErrorCode::DELEGATION_TOKEN_NOT_FOUND, None);
     let times = |token: &DelegationToken| Some((token.expires_ms, token.max_ms));
+
     if tokens.hmac_stdin {
         let text = context.io.read_text()?;
         let hmac: Bytes = STANDARD
             .decode(text.trim())
             .map_err(|_| CliError::usage("the secret is not valid base64"))?
             .into();
+
         let mut times_ms = None;
         if is_dry_run {
             let known = context.client().await?.list_tokens(None).await?;
@@ -230,6 +235,7 @@ async fn find_tokens(
         }
         return Ok(vec![SelectedToken { id: None, hmac, times_ms }]);
     }
+
     let known = context.client().await?.list_tokens(None).await?;
     let known: BTreeMap<&String, &DelegationToken> = known.iter().map(|token| (&token.id, token)).collect();
     let mut found = Vec::new();
@@ -243,6 +249,7 @@ async fn find_tokens(
             None => failures.push(Failure::of(id.as_str(), &missing(format!("find token \"{id}\"")))),
         }
     }
+
     if found.len() < tokens.ids.len() {
         context.client().await?.hidden(Listing::Tokens).await;
     }

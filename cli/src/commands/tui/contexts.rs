@@ -43,7 +43,8 @@ impl ConfiguredContexts {
     /// Resolves the cluster of the command line, without connecting to it.
     pub(super) fn new(context: &mut Context, is_read_only: bool) -> Result<Self, CliError> {
         let first = access(context, is_read_only)?;
-        let (environment, given) = (context.environment.clone(), &context.global);
+        let environment = context.environment.clone();
+        let given = &context.global;
         let global = GlobalArgs {
             config: given.config.clone(),
             timeout: given.timeout,
@@ -116,9 +117,11 @@ impl Contexts for ConfiguredContexts {
 /// Returns the access to a cluster, with the safety rules of its context.
 fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, CliError> {
     let mut client = context.client_options()?;
-    let (global, mut config) = (context.global.clone(), context.config.clone());
+    let global = context.global.clone();
+    let mut config = context.config.clone();
     config.safety.read_only |= is_read_only;
     client.guard = Arc::new(Guard::strict(config.safety.read_only));
+
     let chosen = config.context.as_ref().map(|context| &context.value);
     let dev_name = chosen.filter(|chosen| chosen.is_dev).map(|chosen| chosen.cluster().to_owned());
     let settings = Settings {
@@ -133,6 +136,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
         is_protected: is_protected(&config.safety),
         expectations: Arc::clone(&config.expectations),
     };
+
     let supervisor = dev_name.and_then(|name| crate::context::dev_clusters::supervisor(context, &name));
     let environment = context.environment.clone();
     let registry = context.registry().map_err(|error| with_causes(&error).into());

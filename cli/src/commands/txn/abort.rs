@@ -63,6 +63,7 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
     for (_, topic) in client.describe_topics(&[&topic_partition.topic]).await? {
         topic?;
     }
+
     let mut report = Report::<AbortRow> { applied: Some(!args.change.dry_run), ..Report::default() };
     let partitions = BTreeSet::from([topic_partition.clone()]);
     let found = client.open_transactions(&partitions, i64::MAX).await;
@@ -70,9 +71,10 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         report.failures = found.failures.iter().map(|(target, error)| Failure::of(target, error)).collect();
         return context.show(&report);
     }
-    let begins =
+
+    let starts_at_offset =
         |open: &&OpenTransaction| open.producer.transaction_start.is_some_and(|at| at.0 == args.start_offset);
-    let open = found.transactions.iter().find(begins).ok_or_else(|| {
+    let open = found.transactions.iter().find(starts_at_offset).ok_or_else(|| {
         let offset = args.start_offset;
         CliError::failed(format!("no open transaction starts at offset {offset} of {topic_partition}")).hint(
             format!(
@@ -82,6 +84,7 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
             ),
         )
     })?;
+
     let intent =
         Intent { is_unsafe: args.even_alive, ..Change::AbortTransactions(vec![open.clone()]).into() };
     let reviewed = change::review(context, intent).await?;

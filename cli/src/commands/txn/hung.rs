@@ -85,6 +85,7 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     let older_ms = i64::try_from(older_than.as_millis()).unwrap_or(i64::MAX);
     let before_ms = Timestamp::now().as_millisecond().saturating_sub(older_ms);
     let found = client.open_transactions(&partitions, before_ms).await;
+
     report.failures.extend(found.failures.iter().map(|(target, error)| Failure::of(target, error)));
     report.failures.extend(found.transactions.iter().filter_map(undecided));
     let hung: Vec<_> = found.transactions.into_iter().filter(|open| open.hang_reason().is_some()).collect();
@@ -92,6 +93,7 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     if !args.abort || hung.is_empty() {
         return context.show(&report);
     }
+
     report.applied = Some(!args.change.dry_run);
     let reviewed = change::review(context, Change::AbortTransactions(hung.clone()).into()).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
@@ -101,6 +103,7 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
         }
     })
     .await?;
+
     let exit = context.show(&report)?;
     if report.items.iter().any(|row| row.aborted) {
         return Ok(exit);
@@ -129,7 +132,8 @@ async fn select_partitions(
 /// Returns a failure for a transaction that may or may not hang.
 fn undecided(open: &OpenTransaction) -> Option<Failure> {
     let TransactionVerdict::Unknown(why) = &open.verdict else { return None };
-    let (producer, partition) = (open.producer.id, &open.topic_partition);
+    let producer = open.producer.id;
+    let partition = &open.topic_partition;
     let message =
         format!("cannot tell whether the transaction of producer {producer} in {partition} hangs: {why}");
     Some(Failure::new("UNDECIDED", partition.to_string(), message))

@@ -67,8 +67,7 @@ published!(UndoRow, "undo apply", "undo show");
 impl From<&RestoredValue> for UndoRow {
     fn from(step: &RestoredValue) -> Self {
         let RestoredValue { target, now, then, is_as_left, .. } = step;
-        let (target, now, then) = (target.clone(), now.clone(), then.clone());
-        Self { target, now, then, changed_since: !is_as_left }
+        Self { target: target.clone(), now: now.clone(), then: then.clone(), changed_since: !is_as_left }
     }
 }
 
@@ -92,17 +91,20 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
 /// Runs `kr undo apply`.
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
     let all = entries(context)?;
-    let rejected = all.last().filter(|last| {
-        args.id == "last" && last.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed)
-    });
-    let rejected = rejected.map(|last| last.begun.action.clone());
+    let last_failed = if args.id == "last" {
+        all.last().filter(|last| last.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed))
+    } else {
+        None
+    };
+    let failed_action = last_failed.map(|last| last.begun.action.clone());
     let entry = find_change(&args.id, all)?;
-    if let Some(action) = rejected {
+    if let Some(action) = failed_action {
         context.warn(&format!(
             "warning: the last change has failed ({action}), so this undoes an earlier one ({})",
             entry.begun.action
         ));
     }
+
     let undo = undo_data_of(&entry)?;
     if let UndoData::Registry { urls, changes } = &undo {
         let selected = select_registry(&entry, urls, context)?;
@@ -112,6 +114,7 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
         let connect = select_workers(&entry, urls, context)?;
         return apply_to_connectors(args, &entry, (&connect, changes), context).await;
     }
+
     check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
     let parts = parts::read(&client, &undo).await?;
@@ -120,10 +123,14 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     if !args.anyway {
         check_unchanged(&entry, &report.items)?;
     }
+
     let Leftovers { permanent, replaced_topics } = leftovers::read(&client, &entry, &undo, context).await?;
     let intent =
         Intent { is_unsafe: args.anyway, ..intent::of_parts(&client, &entry, &parts, context).await? };
-    let copies = intent.changes.iter().any(|change| matches!(change, Change::MoveReplicas(step) if step.moves.iter().any(|one| one.adding().next().is_some())));
+    let copies_replicas = intent.changes.iter().any(|change| match change {
+        Change::MoveReplicas(step) => step.moves.iter().any(|one| one.adding().next().is_some()),
+        _ => false,
+    });
     let reviewed = change::review(context, intent).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
@@ -132,9 +139,10 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
         report.failures.extend(replaced_topics.iter().cloned());
     })
     .await?;
+
     if args.change.dry_run {
         parts::reject_active_groups(&client, &undo, &mut report).await;
-    } else if copies && !report.items.is_empty() {
+    } else if copies_replicas && !report.items.is_empty() {
         context.note("replicas are being copied; follow the progress with `kr reassign status`");
     }
     report.failures.extend(permanent);

@@ -53,17 +53,19 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client().await?;
     let mut report = Report::default();
     let wanted: Vec<ScramMechanism> = args.mechanisms.iter().map(|m| (*m).into()).collect();
+
     // Without an authorizer or permission to read the ACLs, their number is unknown.
-    let acls = client.list_acls(&AclFilter::default()).await.ok().map(|acls| {
+    let acl_counts = client.list_acls(&AclFilter::default()).await.ok().map(|acls| {
         let mut counts: BTreeMap<String, usize> = BTreeMap::new();
         for acl in acls {
             *counts.entry(acl.principal).or_default() += 1;
         }
         counts
     });
+
     for (name, result) in client.describe_users(Some(&args.names)).await? {
         let principal = format!("User:{name}");
-        let naming = acls.as_ref().map(|counts| counts.get(&principal).copied().unwrap_or(0));
+        let acl_count = acl_counts.as_ref().map(|counts| counts.get(&principal).copied().unwrap_or(0));
         match result {
             Ok(credentials) => report.items.extend(
                 credentials
@@ -72,13 +74,14 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
                     .map(|credential| UserDeleteRow {
                         name: name.clone(),
                         mechanism: credential.mechanism.name(),
-                        acls: naming,
+                        acls: acl_count,
                         what: credential.mechanism,
                     }),
             ),
             Err(error) => report.failures.push(Failure::of(name, &error)),
         }
     }
+
     let credentials = report.items.iter().map(|row| (row.name.clone(), row.what)).collect();
     let intent =
         Intent { is_unsafe: args.lockout.is_unsafe, ..Change::DeleteCredentials(credentials).into() };

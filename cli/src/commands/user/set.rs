@@ -82,6 +82,7 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     let password = if args.change.dry_run && would_ask { String::new() } else { password(args, context)? };
     let client = context.client().await?;
     let known = existing_credentials(&client, &args.name).await?;
+
     let mut mechanisms: Vec<ScramMechanism> = args.mechanisms.iter().map(|m| (*m).into()).collect();
     mechanisms.sort();
     mechanisms.dedup();
@@ -93,6 +94,7 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
         password: (args.generate && !args.change.dry_run).then(|| password.clone()),
     };
     let rows: Vec<UserSetRow> = mechanisms.iter().map(row).collect();
+
     let credential = |(mechanism, row): (&ScramMechanism, &UserSetRow)| NewCredential {
         user: args.name.clone(),
         mechanism: *mechanism,
@@ -102,17 +104,21 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     };
     let credentials = mechanisms.iter().zip(&rows).map(credential).collect();
     let reviewed = change::review(context, Change::SetCredentials(credentials).into()).await?;
+
     let mut report = Report::of(rows);
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        report.items.retain(|_| sent.failures.is_empty())
+        if !sent.failures.is_empty() {
+            report.items.clear();
+        }
     })
     .await?;
+
     let exit = context.show(&report)?;
-    if let Some(made) = report.items.iter().find_map(|row| row.password.as_ref())
+    if let Some(generated) = report.items.iter().find_map(|row| row.password.as_ref())
         && !context.view.holds("password")
     {
         // The password cannot be read later, so it is printed even with --quiet.
-        context.warn(&format!("the password of user \"{}\" is {made}", args.name));
+        context.warn(&format!("the password of user \"{}\" is {generated}", args.name));
     }
     Ok(exit)
 }

@@ -54,18 +54,22 @@ pub fn load_to_copy(paths: &[impl AsRef<Path>], context: &mut Context) -> Result
 }
 
 fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
-    let (mut sources, mut incomplete, mut bytes) = (Vec::new(), Vec::new(), 0);
+    let mut sources = Vec::new();
+    let mut incomplete = Vec::new();
+    let mut bytes = 0;
     for path in paths.iter().map(AsRef::<Path>::as_ref) {
         let unreadable = |error| CliError::usage(format!("cannot read {}", path.display())).caused_by(error);
-        let folder = match path.is_dir() {
-            true => Folder::read(path).map_err(unreadable)?,
-            false => Folder { files: vec![path.into()], incomplete: Vec::new() },
+        let folder = if path.is_dir() {
+            Folder::read(path).map_err(unreadable)?
+        } else {
+            Folder { files: vec![path.into()], incomplete: Vec::new() }
         };
         if folder.files.is_empty() {
             return Err(CliError::usage(format!("{} contains no .yaml, .yml or .json file", path.display()))
                 .hint("`kr export` writes a cluster file, also from a cluster that Terraform or another tool manages"));
         }
         incomplete.extend(folder.incomplete);
+
         for name in folder.files.iter().map(|file| file.to_string_lossy()) {
             let text = read_text(&name, context)?;
             bytes += text.len();
@@ -79,12 +83,14 @@ fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, Cli
             sources.push(Source::new(if name == "-" { "standard input" } else { &*name }, text));
         }
     }
+
     let mut loaded = kr_ops::manifest::read(sources).map_err(|errors| report(errors, context))?;
     loaded.incomplete.extend(incomplete);
+
     let users = loaded.manifest.users.iter().flatten();
-    let literal = users
+    let with_literal_password = users
         .filter(|(_, user)| user.password.as_deref().is_some_and(|p| SecretReference::parse(p).is_none()));
-    let errors: Vec<FileError> = literal
+    let errors: Vec<FileError> = with_literal_password
         .filter_map(|(name, _)| loaded.origins.get(&Object::User(name.clone())))
         .map(|origin| origin.key("password").error("a password must be a reference to a secret"))
         .map(|error| error.hint("use env:NAME, file:PATH, cmd:COMMAND or keyring:SERVICE/USER"))
@@ -130,16 +136,19 @@ pub fn load_sections(
     }
     loaded.skip_internal_topics();
     print_omissions(&loaded, context);
+
     // Such Strimzi users need nothing in the cluster.
     let has_users =
         !loaded.certificate_users.is_empty() || loaded.manifest.scope.unmanaged.contains_key(&Section::Users);
     let manifest = &mut loaded.manifest;
-    Section::ALL
-        .into_iter()
-        .filter(|section| !is_selected(*section))
-        .for_each(|section| manifest.remove(section));
+    for section in Section::ALL {
+        if !is_selected(section) {
+            manifest.remove(section);
+        }
+    }
+
     let is_present =
-        |section| manifest.has(section) || section == Section::Users && has_users && is_selected(section);
+        |section| manifest.has(section) || (section == Section::Users && has_users && is_selected(section));
     if !Section::ALL.into_iter().any(is_present) {
         let selected: Vec<&str> =
             Section::ALL.into_iter().filter(|s| is_selected(*s)).map(Section::name).collect();
@@ -149,6 +158,7 @@ pub fn load_sections(
         ))
         .hint("`kr export` prints a cluster file to start from"));
     }
+
     if prunes && manifest.scope.included.is_empty() {
         return Err(CliError::usage("--prune deletes only inside a scope, and the files declare none")
             .hint("add one, such as `scope: {topics: [billing.*]}`"));
@@ -160,6 +170,7 @@ pub fn load_sections(
         );
         if prunes { context.warn(&format!("warning: {text}")) } else { context.note(&text) }
     }
+
     if !manifest.records.is_empty() || !manifest.offsets.is_empty() {
         context.note("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
     }

@@ -130,9 +130,13 @@ impl RecordSchemaArgs {
         if !self.includes.is_empty() && !RecordField::BOTH.into_iter().any(is_file) {
             return Err(CliError::usage("-I needs a file in --value-schema or --key-schema"));
         }
+        if has_default {
+            return Ok(());
+        }
+
         let lacks_schema =
             |field: &RecordField| self.message(*field).is_some() && self.schema(*field).is_none();
-        match RecordField::BOTH.into_iter().find(lacks_schema).filter(|_| !has_default) {
+        match RecordField::BOTH.into_iter().find(lacks_schema) {
             Some(field) => Err(CliError::usage(format!("--{field}-message needs --{field}-schema"))),
             None => Ok(()),
         }
@@ -147,6 +151,7 @@ impl RecordSchemaArgs {
         context: &mut Context,
     ) -> Result<DecoderOptions, CliError> {
         self.check(false)?;
+
         let is_requested = flags.decode || self.names_schema() || self.has_style();
         let registry = if self.names_schema() {
             context.registry()?
@@ -161,6 +166,7 @@ impl RecordSchemaArgs {
         } else {
             None
         };
+
         let mut options = DecoderOptions {
             registry,
             numbers: self.numbers(),
@@ -168,6 +174,7 @@ impl RecordSchemaArgs {
             expects_schemas: flags.decode,
             ..DecoderOptions::default()
         };
+
         for field in RecordField::BOTH {
             let (schema, id) = match self.load(field, None, context).await? {
                 Some(SchemaChoice::File(file)) => (file.schema, None),

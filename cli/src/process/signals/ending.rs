@@ -50,7 +50,9 @@ static LISTENER: LazyLock<Option<signal_hook::iterator::Handle>> = LazyLock::new
 
 /// Makes SIGHUP an interrupt, for a command that must account for its input. Under `nohup`, it stays ignored.
 pub(crate) fn interrupt_on_hang_up() {
-    if let Some(listener) = LISTENER.as_ref().filter(|_| !super::ignores_hang_up()) {
+    if let Some(listener) = LISTENER.as_ref()
+        && !super::ignores_hang_up()
+    {
         // After a failure, the signal ends the process as usual.
         let _ = listener.add_signal(SIGHUP);
     }
@@ -58,7 +60,11 @@ pub(crate) fn interrupt_on_hang_up() {
 
 fn listen(mut signals: signal_hook::iterator::Signals) {
     let mut first: Option<Instant> = None;
-    for signal in signals.forever().filter(|_| !ENDING.is_left_alone.load(Ordering::Relaxed)) {
+    for signal in signals.forever() {
+        if ENDING.is_left_alone.load(Ordering::Relaxed) {
+            continue;
+        }
+
         match first {
             None => {
                 first = Some(Instant::now());
