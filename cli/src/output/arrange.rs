@@ -72,6 +72,7 @@ fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), 
             return Err(unknown(page, name, fields));
         }
     }
+
     let has_rows = |table: &Table| table.len() == fields.items.len();
     let main = tables(page).position(|table| {
         has_rows(table)
@@ -84,10 +85,12 @@ fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), 
         page.parts = vec![PagePart::Table(table)];
         return Ok(());
     }
+
     if !tables(page).any(|table| names.iter().any(|name| table.column(name).is_some())) {
         page.parts = vec![PagePart::Table(fields_table(names, fields))];
         return Ok(());
     }
+
     page.parts.retain_mut(|part| match part {
         PagePart::Heading(_) => true,
         PagePart::Text(_) | PagePart::Gap => false,

@@ -90,6 +90,7 @@ impl ItemFields {
         if missing.is_empty() {
             return self;
         }
+
         let mut page = Page::new(false);
         items.write(&mut page);
         let rows = rows_with(&page, &missing);
@@ -101,14 +102,14 @@ impl ItemFields {
             self.headings = missing;
             return self;
         }
-        let rows = rows_with(&page, &wanted().map(|name| normal(name)).collect::<Vec<_>>());
-        match rows.first().filter(|_| !view.columns.is_empty()).map(|row| Vec::from_iter(row.keys().cloned()))
-        {
-            Some(names) => {
-                Self { headings: names.clone(), names, items: rows.into_iter().map(Value::Object).collect() }
-            }
-            None => self,
+
+        if view.columns.is_empty() {
+            return self;
         }
+        let rows = rows_with(&page, &wanted().map(|name| normal(name)).collect::<Vec<_>>());
+        let Some(first_row) = rows.first() else { return self };
+        let names: Vec<String> = first_row.keys().cloned().collect();
+        Self { headings: names.clone(), names, items: rows.into_iter().map(Value::Object).collect() }
     }
 
     /// Returns the field with this name, ignoring case and the choice of separator. `a.b` is the field `b` of the

@@ -74,8 +74,9 @@ impl Target {
         let is_from_variable = chosen.is_some_and(|chosen| matches!(chosen.source, ValueSource::Variable(_)))
             && !matches!(config.bootstrap.source, ValueSource::Variable(_) | ValueSource::File(_))
             && global.properties.is_empty();
-        let of_variable = config.context_name().filter(|_| is_from_variable).map(str::to_owned);
+        let of_variable = if is_from_variable { config.context_name().map(str::to_owned) } else { None };
         let global = GlobalArgs { context: global.context.clone().or(of_variable), ..global.clone() };
+
         let dev = match chosen.filter(|chosen| chosen.value.is_dev) {
             _ if !global.bootstrap.is_empty() => format!(" {}", option("-b", &global.bootstrap.join(","))),
             Some(chosen) => name_option(chosen.value.cluster(), environment),
@@ -108,7 +109,8 @@ impl Target {
 
     /// Adds the options to all commands in backticks.
     pub(crate) fn in_text(&self, text: &str) -> String {
-        let (mut result, mut rest) = (String::with_capacity(text.len()), text);
+        let mut result = String::with_capacity(text.len());
+        let mut rest = text;
         while let Some(at) = rest.find(START) {
             let (before, command) = rest.split_at(at + 1);
             let words = words(command);
@@ -243,7 +245,9 @@ fn name_option(name: &str, environment: &Environment) -> String {
 
 /// Returns the words up to the end of the text or the first backtick outside quotes. They keep their quotes.
 fn words(command: &str) -> Vec<&str> {
-    let (mut words, mut start, mut is_quoted) = (Vec::new(), 0, false);
+    let mut words = Vec::new();
+    let mut start = 0;
+    let mut is_quoted = false;
     let mut chars = command.char_indices();
     while let Some((at, c)) = chars.next() {
         match c {

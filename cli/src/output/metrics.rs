@@ -68,17 +68,21 @@ impl Gauge<'_> {
     /// Adds a sample if its value, a number, is known.
     pub fn sample(&mut self, labels: Labels<'_>, value: Option<impl Display>) {
         let Some(value) = value else { return };
-        let (name, Metrics { text, cluster_id, .. }) = (&self.name, &mut *self.metrics);
+        let name = &self.name;
+        let Metrics { text, cluster_id, .. } = &mut *self.metrics;
+
         // Writing to a string cannot fail.
         if let Some(help) = self.help.take() {
             let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} gauge");
         }
+
         let cluster = cluster_id.iter().map(|id| label("cluster_id", id));
         let labels: Vec<String> =
             cluster.chain(labels.iter().map(|(name, value)| label(name, &value.to_string()))).collect();
-        let _ = match labels.is_empty() {
-            true => writeln!(text, "{name} {value}"),
-            false => writeln!(text, "{name}{{{}}} {value}", labels.join(",")),
+        let _ = if labels.is_empty() {
+            writeln!(text, "{name} {value}")
+        } else {
+            writeln!(text, "{name}{{{}}} {value}", labels.join(","))
         };
     }
 }

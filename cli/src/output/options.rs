@@ -104,13 +104,14 @@ impl TypedValueParser for FormatArgParser {
         value: &std::ffi::OsStr,
     ) -> Result<FormatArg, clap::Error> {
         if value == "prometheus" {
+            if self.has_metrics {
+                return Ok(FormatArg { format: Format::Prometheus, text: String::new() });
+            }
             let why =
                 format!("-o prometheus works only with these commands: {}\n", metrics::COMMANDS.join(", "));
-            return match self.has_metrics {
-                true => Ok(FormatArg { format: Format::Prometheus, text: String::new() }),
-                false => Err(clap::Error::raw(clap::error::ErrorKind::InvalidValue, why).with_cmd(command)),
-            };
+            return Err(clap::Error::raw(clap::error::ErrorKind::InvalidValue, why).with_cmd(command));
         }
+
         let with_text = value.to_str().and_then(|value| value.split_once('=')).and_then(|(form, text)| {
             let format = match form {
                 "jsonpath" => Format::JsonPath,
@@ -119,6 +120,7 @@ impl TypedValueParser for FormatArgParser {
             };
             Some(FormatArg { format, text: text.to_owned() })
         });
+
         match with_text {
             Some(form) if !form.text.is_empty() => {
                 match form.exceeded_limit() {

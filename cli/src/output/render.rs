@@ -181,11 +181,13 @@ fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
         };
         out.write_str(&escape(&shown)).map_err(minijinja::Error::from)
     });
+
     let wrong = |error: minijinja::Error| {
         CliError::usage(format!("-o template={text}: {error}"))
             .hint(format!("available fields: {}", fields.names.join(", ")))
     };
     let template = environment.template_from_str(text).map_err(wrong)?;
+
     let mut printed = TemplateOutput::default();
     for item in &fields.items {
         printed.item_start = printed.bytes.len();

@@ -54,6 +54,7 @@ impl PublishedItem {
         let error = generator.subschema_for::<Failure>();
         let incomplete = generator.subschema_for::<Incomplete>();
         let definitions: Map<String, Value> = generator.take_definitions(true);
+
         let commands: Vec<String> = self.commands.iter().map(|command| format!("`kr {command}`")).collect();
         let mut schema = json!({
             "$schema": "https://json-schema.org/draft/2020-12/schema",
@@ -87,6 +88,7 @@ impl PublishedItem {
             "required": ["kind", "context", "items", "errors"],
             "$defs": definitions,
         });
+
         if let Some(summary) = summary {
             schema["properties"]["summary"] = summary.into();
         }
@@ -156,7 +158,10 @@ pub(crate) fn field_names(command: &str) -> Vec<String> {
     {
         let schema = published.schema();
         let item = schema["properties"]["items"]["items"]["$ref"].as_str().unwrap_or_default();
-        let fields = schema.pointer(item.trim_start_matches('#')).filter(|_| !item.is_empty());
+        if item.is_empty() {
+            continue;
+        }
+        let fields = schema.pointer(item.trim_start_matches('#'));
         names.extend(
             fields.and_then(|item| item["properties"].as_object()).into_iter().flat_map(Map::keys).cloned(),
         );

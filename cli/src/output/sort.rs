@@ -32,7 +32,11 @@ pub(super) fn with_whole_heading(items: &dyn AnyItems, view: &ViewOptions) -> Re
 
 /// Returns a warning if the items cannot be sorted, because none has a value in the field.
 pub(crate) fn warning(items: &dyn AnyItems, view: &ViewOptions) -> Option<String> {
-    let sort = view.sort.as_ref().filter(|_| items.count() > 1)?;
+    let sort = view.sort.as_ref()?;
+    if items.count() <= 1 {
+        return None;
+    }
+
     let fields = ItemFields::of(items).ok()?;
     let field = fields.find(&sort.column)?;
     let is_empty = (0..items.count()).all(|index| fields.sort_key(index, &field).is_null());
