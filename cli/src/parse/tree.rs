@@ -80,14 +80,17 @@ fn parse_with(tree: &mut Command, words: &[OsString]) -> Result<(Cli, ArgMatches
         Ok(parsed) => return Ok(parsed),
         Err(error) => error,
     };
+
     let is_short = matches!(
         wrong.kind(),
         ErrorKind::MissingSubcommand
             | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
             | ErrorKind::UnknownArgument
     );
-    let meant = with_list(tree, words).filter(|_| is_short);
-    meant.and_then(|words| parse(&words).ok()).ok_or(wrong)
+    if !is_short {
+        return Err(wrong);
+    }
+    with_list(tree, words).and_then(|words| parse(&words).ok()).ok_or(wrong)
 }
 
 /// Adds the omitted `list` to lines such as `kr topics` and `kr topics -o json`. Returns `None` if the line names no

@@ -41,15 +41,18 @@ impl Request {
         let Some(kept) = self.line.strip_suffix(&self.replaced).map(TypedLine::parse) else {
             return String::new();
         };
+
         let insertion = |candidate: &str| {
             let rest = candidate.strip_prefix(&kept.current)?;
             // Bash moves and drops quotes at the ends of an insertion, so it must not leave the open quote.
             match kept.open_quote {
                 Some('\'') => (!rest.contains('\'')).then(|| rest.to_owned()),
                 Some(_) => (!rest.contains(['"', '$', '`', '\\', '!'])).then(|| rest.to_owned()),
-                None => Some(match rest.strip_prefix("~/").filter(|_| self.replaced.starts_with('~')) {
-                    Some(in_home) => format!("~/{}", with_backslashes(in_home)),
-                    None => with_backslashes(rest),
+                None => Some(match rest.strip_prefix("~/") {
+                    Some(in_home) if self.replaced.starts_with('~') => {
+                        format!("~/{}", with_backslashes(in_home))
+                    }
+                    _ => with_backslashes(rest),
                 }),
             }
         };

@@ -51,10 +51,11 @@ fn ask_in_background(listing: Listing, typed: &TypedCommand, wait: Duration) -> 
     command.arg("--").args(&typed.words).env(VARIABLE, format!("{REFRESH}{}", listing.name()));
     // The shell waits until the streams of the completion are closed, so the process must not inherit them.
     let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?;
+
     let (sender, receiver) = mpsc::channel();
     std::thread::spawn(move || sender.send(child.wait_with_output()));
     let output = receiver.recv_timeout(wait).ok()?.ok()?;
-    String::from_utf8(output.stdout).ok().filter(|_| output.status.success())
+    if output.status.success() { String::from_utf8(output.stdout).ok() } else { None }
 }
 
 /// Requests the names and caches them, as the background process. Returns them as lines, or `None` if the request fails

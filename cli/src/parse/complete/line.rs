@@ -17,7 +17,8 @@ impl TypedLine {
     /// Splits the text before the cursor.
     pub(super) fn parse(text: &str) -> Self {
         let mut line = Self { finished: Vec::new(), current: String::new(), open_quote: None };
-        let (mut chars, mut is_in_word) = (text.chars().peekable(), false);
+        let mut chars = text.chars().peekable();
+        let mut is_in_word = false;
         while let Some(c) = chars.next() {
             match (line.open_quote, c) {
                 (None, ' ' | '\t' | '\n') => {

@@ -105,8 +105,10 @@ fn respond_with_clap(shell: &str, mut words: Vec<String>, environment: &Environm
 /// Returns the candidates for the last word, each with the first line of its help.
 fn candidates(words: &[String], environment: &Environment) -> Vec<(String, Option<String>)> {
     let (mut command, words) = command_for(words, &[], environment);
-    let (cursor, directory) = (words.len().saturating_sub(1), std::env::current_dir().ok());
+    let cursor = words.len().saturating_sub(1);
+    let directory = std::env::current_dir().ok();
     let found = clap_complete::engine::complete(&mut command, words, cursor, directory.as_deref());
+
     let texts = |candidate: &CompletionCandidate| {
         let value = candidate.get_value().to_str().filter(|value| !value.contains(is_unsafe))?;
         let help = candidate.get_help().and_then(|help| help.to_string().lines().next().map(str::to_owned));
@@ -128,7 +130,9 @@ fn command_for(words: &[String], later: &[String], environment: &Environment) ->
 /// Replaces the finished values and the aliases of options. clap's completion takes a value such as `dev` for a command,
 /// and does not know hidden aliases.
 fn without_values(root: &Command, words: &[String]) -> Vec<String> {
-    let (mut command, mut words, mut at) = (root, words.to_vec(), 1);
+    let mut command = root;
+    let mut words = words.to_vec();
+    let mut at = 1;
     while at + 1 < words.len() && words[at] != "--" {
         match option_in(command, &words[at]).or_else(|| option_in(root, &words[at])) {
             Some((arg, 2)) => {

@@ -29,8 +29,10 @@ pub(super) fn finished_words(
         |name| environment.var(name).map(|text| TypedLine::parse(text).into_words()).unwrap_or_default();
     let later = [later, &words_of(REST)].concat();
     let later = later.split(|word| word == "--").next().unwrap_or_default();
+
     let option = |word: &str| option_in(command, word).or_else(|| option_in(root, word));
-    let (leading, mut options) = ([leading, between].concat(), Vec::new());
+    let leading = [leading, between].concat();
+    let mut options = Vec::new();
     for (at, word) in later.iter().enumerate() {
         if let Some((_, length)) =
             option(word).filter(|(arg, _)| arg.is_global_set() || arg.get_long() == Some("name"))
@@ -38,11 +40,13 @@ pub(super) fn finished_words(
             options.extend_from_slice(later.get(at..at + length).unwrap_or_default());
         }
     }
-    let selects =
+
+    let selects_cluster =
         |word: &String| option(word).is_some_and(|(arg, _)| matches!(arg.get_short(), Some('b' | 'c')));
-    if !leading.iter().chain(&options).chain(&rest).any(selects) {
+    if !leading.iter().chain(&options).chain(&rest).any(selects_cluster) {
         options.extend(assigned_selection(&words_of(LINE), program).into_iter().flatten());
     }
+
     // A global option can have an alias that the command uses for something else, so it stays before the command.
     let line = [vec![program.clone()], leading, path, options, rest].concat();
     line.into_iter().map(|word| expanded(&word, environment).unwrap_or(word)).collect()

@@ -35,12 +35,14 @@ impl TypedCommand {
             (arg.is_positional() || arg.get_long() == Some("topic"))
                 && arguments.value_source(arg.get_id().as_str()) == Some(ValueSource::CommandLine)
         });
+
         // If the last words are incomplete, those before them still select the cluster.
         let global = match GlobalArgs::from_arg_matches(&matches) {
             Ok(global) => global,
             Err(_) if words.len() > 1 => Self::parse(&words[..words.len() - 1], environment).global,
             Err(_) => GlobalArgs::default(),
         };
+
         let dev_cluster = is_below(&path, "dev").then(|| {
             let name = arguments.try_get_one::<String>("name").ok().flatten().cloned();
             name.unwrap_or_else(|| default_dev_cluster(&global, environment))
@@ -49,6 +51,7 @@ impl TypedCommand {
             Some(name) if global.bootstrap.is_empty() => admin_of(name, &global, environment),
             _ => global,
         };
+
         Self {
             words: words.to_vec(),
             path,
@@ -62,12 +65,17 @@ impl TypedCommand {
 
 /// Returns the cluster of a verb of `kr dev` without `--name`.
 fn default_dev_cluster(global: &GlobalArgs, environment: &Environment) -> String {
-    let of_variable = environment.var(NAME_VARIABLE).filter(|_| global.context.is_none()).map(str::to_owned);
+    if global.context.is_none()
+        && let Some(name) = environment.var(NAME_VARIABLE)
+    {
+        return name.to_owned();
+    }
+
     let of_context = || {
         let chosen = Config::load(global, environment).ok()?.context?.value;
         chosen.is_dev.then(|| chosen.cluster().to_owned())
     };
-    of_variable.or_else(of_context).unwrap_or_else(|| DEFAULT_NAME.to_owned())
+    of_context().unwrap_or_else(|| DEFAULT_NAME.to_owned())
 }
 
 #[cfg(test)]

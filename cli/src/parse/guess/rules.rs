@@ -39,12 +39,16 @@ fn find(pattern: &str, words: &[String]) -> Option<(Vec<String>, Vec<String>)> {
     if pattern.starts_with('-') != words.first()?.starts_with('-') {
         return None;
     }
-    let (mut captures, mut rest) = (Vec::new(), words.to_vec());
+
+    let mut captures = Vec::new();
+    let mut rest = words.to_vec();
     for part in pattern.split(' ') {
         if let Some(absent) = part.strip_prefix('!') {
-            rest.iter()
-                .all(|word| groups(absent, word.split('=').next().unwrap_or(word)).is_none())
-                .then_some(())?;
+            let is_present =
+                rest.iter().any(|word| groups(absent, word.split('=').next().unwrap_or(word)).is_some());
+            if is_present {
+                return None;
+            }
         } else if part.starts_with('-') {
             let (at, (found, length)) =
                 (0..rest.len()).find_map(|at| Some((at, option(part, &rest[at..])?)))?;

@@ -48,7 +48,7 @@ const SCRIPTS: [(&str, &str); 29] = [
 fn rows(script: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     PARITY.lines().filter_map(move |line| {
         let (tool, rest) = line.strip_prefix("kafka-")?.split_once('\t')?;
-        rest.split_once('\t').filter(|_| is_below(tool, script))
+        if is_below(tool, script) { rest.split_once('\t') } else { None }
     })
 }
 
@@ -65,7 +65,7 @@ pub(super) fn command_of(word: &str) -> Option<&'static str> {
 fn equivalents(line: &SplitLine<'_>, flag: &str) -> Vec<&'static str> {
     let path = line.path.join(" ");
     let scripts = SCRIPTS.iter().filter(|(_, command)| is_below(&path, command)).map(|(script, _)| *script);
-    let typed = line.rest.first().filter(|_| path.is_empty()).map(|word| script_name(word));
+    let typed = if path.is_empty() { line.rest.first().map(|word| script_name(word)) } else { None };
     let name = flag.split('=').next().unwrap_or(flag);
     scripts
         .chain(typed)
@@ -90,15 +90,19 @@ pub(super) fn translate_flag(
     line: &SplitLine<'_>,
     notes: &mut Vec<String>,
 ) -> Option<Vec<String>> {
-    for at in foreign_flags(root, line).into_iter().filter(|_| !line.path.is_empty()) {
+    if line.path.is_empty() {
+        return None;
+    }
+
+    for at in foreign_flags(root, line) {
         for equivalent in equivalents(line, &line.rest[at]) {
             if let Some(words) =
                 equivalent.strip_prefix("kr ").and_then(|text| replaced(root, line, at, text))
             {
                 return Some(words);
             }
-            if let Some(reason) =
-                equivalent.strip_prefix("unneeded: ").filter(|_| !line.command.has_subcommands())
+            if !line.command.has_subcommands()
+                && let Some(reason) = equivalent.strip_prefix("unneeded: ")
             {
                 let (flag, _, length) = with_value(&line.rest[at..]).unwrap_or((&line.rest[at], "", 1));
                 notes.push(format!("{flag} is not needed: {reason}"));
@@ -113,31 +117,29 @@ pub(super) fn translate_flag(
 fn replaced(root: &Command, line: &SplitLine<'_>, at: usize, equivalent: &str) -> Option<Vec<String>> {
     let new = SplitLine::of(root, &super::words(equivalent));
     let arguments = [new.leading, new.rest].concat();
-    let value = with_value(&line.rest[at..])
-        .filter(|(_, value, _)| equivalent.contains(VALUE) || !value.starts_with('-'));
+    let takes_value = equivalent.contains(VALUE);
+    let value = with_value(&line.rest[at..]).filter(|(_, value, _)| takes_value || !value.starts_with('-'));
+
     let option_of = |command| arguments.first().and_then(|word| option_in(command, word));
-    let changes = |command| option_in(command, "--dry-run").is_some();
+    let is_change = |command| option_in(command, "--dry-run").is_some();
+    let is_command_group = line.command.has_subcommands();
     // One flag can select another command that reads, but never turns a line into another change.
-    let may_switch = line.command.has_subcommands() || !changes(line.command) && !changes(new.command);
+    let may_switch = is_command_group || (!is_change(line.command) && !is_change(new.command));
+    let has_unused_value = !takes_value && arguments.len() < 2 && value.is_some();
     let path = match option_of(new.command) {
         // The table names the option, but its values differ.
         Some((_, length)) if length > arguments.len() => return None,
-        _ if !equivalent.contains(VALUE)
-            && arguments.len() < 2
-            && value.is_some()
-            && changes(line.command) =>
-        {
-            return None;
-        }
-        _ if arguments.is_empty() && value.is_some() && !line.command.has_subcommands() => return None,
+        _ if has_unused_value && is_change(line.command) => return None,
+        _ if arguments.is_empty() && value.is_some() && !is_command_group => return None,
         _ if arguments.is_empty() && (may_switch || new.path == line.path) => &new.path,
-        _ if arguments.is_empty() || line.command.has_subcommands() => return None,
+        _ if arguments.is_empty() || is_command_group => return None,
         Some(_) if option_of(line.command).or(option_of(root)).is_none() => {
             may_switch.then_some(&new.path)?
         }
         _ => &line.path,
     };
-    let (_, value, length) = if equivalent.contains(VALUE) { value? } else { ("", "", 1) };
+
+    let (_, value, length) = if takes_value { value? } else { ("", "", 1) };
     let arguments: Vec<String> =
         arguments.iter().map(|word| word.replace(VALUE, value).replace("+-", "-")).collect();
     Some([path, &line.rest[..at], &arguments, &line.rest[at + length..]].concat())

@@ -44,18 +44,22 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>>
             .map(|verb| with(verb, rest))
             .unwrap_or_default();
     };
+
     let synonyms = SYNONYMS.iter().filter(|verbs| verbs.contains(&word.as_str())).copied().flatten().copied();
-    let script = scripts::command_of(word).filter(|_| path.is_empty());
+    let script = if path.is_empty() { scripts::command_of(word) } else { None };
     if let Some(name) = script.or(synonyms.clone().find(has)).or((word == "help").then_some("--help")) {
         return with(name, after);
     }
-    if let Some(swapped) = noun_first(root, word, after).filter(|_| path.is_empty()) {
+    if path.is_empty()
+        && let Some(swapped) = noun_first(root, word, after)
+    {
         return vec![swapped];
     }
     // rpk has many nouns below `cluster`.
     if path == &["cluster"] && root.find_subcommand(word).is_some() {
         return vec![rest.clone()];
     }
+
     let below = named_below(command, word);
     // In `kr stop broker 2`, the second word is a noun, which a verb of `kr dev` would take for a node.
     let has_noun = after.first().is_some_and(|word| NOUNS_OF_NODES.contains(&word.as_str()));
@@ -67,6 +71,7 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>>
     if !below.is_empty() {
         return below.iter().flat_map(|found| with(found, after)).collect();
     }
+
     let names = command.get_subcommands().filter(|inner| !inner.is_hide_set()).map(Command::get_name);
     let typos: Vec<&str> = names.filter(|name| is_typo(word, name)).collect();
     match BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" ")) {
