@@ -246,15 +246,19 @@ fn plan_adopted(
         separate.secure = earlier.secure;
         separate.port = spec.port.or(Some(0));
     }
+
     // A cluster with separate roles has one port rule for each broker and each controller.
     let mut plan = plan::plan(&separate, None, None, taken, String::new())?;
     let (for_brokers, for_controllers) = plan.nodes.split_at(brokers);
     let mut broker_ports = for_brokers.iter().filter_map(|planned| planned.broker_port);
     let mut controller_ports = for_controllers.iter().filter_map(|planned| planned.controller_port);
+
     let planned = |AdoptedNode { id, roles, rack }: &AdoptedNode| {
-        let same = earlier
-            .filter(|_| spec.port.is_none())
-            .and_then(|state| state.nodes.iter().find(|node| node.id == *id));
+        let same = if spec.port.is_none() {
+            earlier.and_then(|state| state.nodes.iter().find(|node| node.id == *id))
+        } else {
+            None
+        };
         let kept = |port: Option<u16>| port.filter(|port| *port != 0).map(PortRule::Exactly);
         let broker_port = roles.is_broker().then(|| broker_ports.next()).flatten();
         let controller_port = roles.is_controller().then(|| controller_ports.next()).flatten();
@@ -273,6 +277,7 @@ fn plan_adopted(
         }
     };
     plan.nodes = adopted.nodes.iter().map(planned).collect();
+
     plan.state.is_copy = earlier.is_none_or(|earlier| earlier.is_copy);
     plan.state.is_imported = earlier.is_none_or(|earlier| earlier.is_imported);
     plan.state.token_port = earlier.and_then(|earlier| earlier.token_port);
@@ -304,6 +309,7 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
         ..saved.clone()
     };
     properties::pause_retention(&mut template);
+
     let any_port = Spec { port: Some(0), ..spec.clone() };
     let mut plan = plan::plan(&any_port, None, Some(&template), &BTreeSet::new(), String::new())?;
     plan.state.name.clone_from(&spec.name);
@@ -311,7 +317,11 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
     let first =
         plan::first_port(if spec.port.is_some() { spec } else { &any_port }, brokers, &BTreeSet::new())?;
     plan::assign_ports(&mut plan.nodes, first);
-    let Some(earlier) = earlier.filter(|_| spec.port.is_none()) else { return Ok(plan) };
+
+    if spec.port.is_some() {
+        return Ok(plan);
+    }
+    let Some(earlier) = earlier else { return Ok(plan) };
     for planned in &mut plan.nodes {
         let Some(same) = earlier.node(planned.node.id) else { continue };
         let kept = |rule: PortRule, port: u16| if port == 0 { rule } else { PortRule::Exactly(port) };

@@ -182,11 +182,13 @@ impl ClusterDir {
     }
 
     fn finish_replacement(&self) -> io::Result<()> {
-        let (complete, moving) = (self.dir.join(COMPLETE), self.dir.join(MOVING));
+        let complete = self.dir.join(COMPLETE);
+        let moving = self.dir.join(MOVING);
         if complete.exists() {
             self.wipe_except(&[COMPLETE, state_file::FILE_NAME])?;
             fs::rename(complete, &moving)?;
         }
+
         if moving.exists() {
             let mut names: Vec<_> =
                 fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
@@ -195,6 +197,7 @@ impl ClusterDir {
             names.iter().try_for_each(|name| fs::rename(moving.join(name), self.dir.join(name)))?;
             fs::remove_dir(moving)?;
         }
+
         // Incomplete content only takes space.
         let _ = fs::remove_dir_all(self.staging());
         Ok(())

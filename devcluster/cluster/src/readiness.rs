@@ -58,6 +58,7 @@ pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Se
     if running.iter().any(|seen| seen.status.is_none()) && controller(&running).is_none() {
         return Ok(running);
     }
+
     let is_voter =
         |seen: &&Seen| dynamic.map_or(controllers.contains(&seen.id), |quorum| seen.votes_in(quorum));
     let alive: Vec<&Seen> = running.iter().filter(is_voter).collect();
@@ -76,6 +77,7 @@ pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Se
             alive.len()
         ));
     }
+
     let reached = |from: &Seen| alive.iter().filter(|to| !from.cut_off.contains(&to.id)).count();
     let electable: Vec<Seen> =
         alive.iter().filter(|seen| is_majority(reached(seen))).map(|seen| (*seen).clone()).collect();
@@ -100,6 +102,7 @@ pub fn missing(running: &[Seen]) -> Option<String> {
             None => return Some(format!("node {} does not respond", seen.id)),
         }
     }
+
     // If two nodes consider themselves active, the one with the later epoch is right.
     let active = statuses.iter().filter(|(_, status)| status.active_controller);
     let Some((_, controller)) = active.max_by_key(|(_, status)| status.quorum.epoch) else {
@@ -108,6 +111,7 @@ pub fn missing(running: &[Seen]) -> Option<String> {
     let Some(committed) = controller.quorum.high_watermark else {
         return Some("the controller has not committed a record in its epoch".to_owned());
     };
+
     for (id, status) in &statuses {
         if status.quorum.epoch != controller.quorum.epoch {
             return Some(format!("node {id} has not reached epoch {}", controller.quorum.epoch));

@@ -121,11 +121,11 @@ impl NodeState {
 
     /// Returns the names of the node's log directories within the cluster directory. The first is [`Self::dir_name`].
     pub fn log_dir_names(&self, number: u32) -> Vec<String> {
-        let more = (2..=number).filter(|_| self.roles.is_broker());
-        [self.dir_name()]
-            .into_iter()
-            .chain(more.map(|number| format!("node-{}-dir-{number}", self.id)))
-            .collect()
+        let mut names = vec![self.dir_name()];
+        if self.roles.is_broker() {
+            names.extend((2..=number).map(|number| format!("node-{}-dir-{number}", self.id)));
+        }
+        names
     }
 }
 
@@ -262,8 +262,12 @@ impl State {
     pub(crate) fn with_node(&self, node: NodeState) -> Self {
         let mut state = self.with_fixed_positions();
         let is_free = |position: &u16| state.broker_positions.values().all(|used| used != position);
-        let position = (0..u16::MAX).find(is_free).filter(|_| node.roles.is_broker());
-        state.broker_positions.extend(position.map(|position| (node.id, position)));
+        if node.roles.is_broker()
+            && let Some(position) = (0..u16::MAX).find(is_free)
+        {
+            state.broker_positions.insert(node.id, position);
+        }
+
         state.nodes.push(node);
         state.nodes.sort_by_key(|node| node.id);
         state
@@ -312,7 +316,8 @@ impl State {
         let listen = self.listen.filter(|address| !is_localhost(*address))?;
         match &self.advertise {
             Some(advertise) => self.registry_url_at(&advertise.host),
-            None => self.registry_url_at(&listen.to_string()).filter(|_| !listen.is_unspecified()),
+            None if listen.is_unspecified() => None,
+            None => self.registry_url_at(&listen.to_string()),
         }
     }
 

@@ -69,6 +69,7 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
             check_stores(&listeners)?;
         }
     }
+
     let seed = spec.metadata.as_deref().map(seed).transpose()?;
     let cluster_dir = ClusterDir::of(root, &spec.name);
     let Some(lock) = lock(&cluster_dir, &spec.name).await? else {
@@ -78,6 +79,7 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
         }
         return Ok(Up::Running(Remote::new(cluster_dir.control_socket())));
     };
+
     let observed = match existing_state(&cluster_dir, spec) {
         Ok(observed) => observed,
         Err(error) => {
@@ -87,15 +89,16 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
             return Err(error);
         }
     };
+
     let is_new = observed.is_none();
-    let begun = StartInputs { seed, observed, started };
-    let started = plan_and_start(root, spec, &cluster_dir, lock.clone(), begun).await;
-    if started.is_err() && is_new {
+    let inputs = StartInputs { seed, observed, started };
+    let outcome = plan_and_start(root, spec, &cluster_dir, lock.clone(), inputs).await;
+    if outcome.is_err() && is_new {
         // A new cluster that failed to start leaves no files behind. Errors are ignored, because leftover files do no
         // harm. The lock is still held, so no other process can start a cluster here in the meantime.
         let _ = cluster_dir.remove();
     }
-    Ok(Up::Started(started?))
+    Ok(Up::Started(outcome?))
 }
 
 /// Loads the key stores of the listeners.

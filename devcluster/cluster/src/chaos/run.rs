@@ -83,11 +83,13 @@ impl Chaos {
         };
         let opening = player.add_opening(&schedule.round(0)).await;
         let trigger = opening.trigger;
+
         let task = tokio::spawn(async move {
             tokio::select! {
                 () = player.play(&schedule, opening) => {}
                 _ = stopped => {}
             }
+
             player.notice_first_request(trigger).await;
             // This fails if the trigger is already removed.
             let _ = player.cluster.remove_rules(trigger.as_slice()).await;
@@ -170,8 +172,10 @@ impl Player {
         }
         let _ = self.cluster.remove_rules(trigger.as_slice()).await;
         self.notice_setup().await;
+
         ends.sort();
-        let (mut ends, mut time) = (ends.into_iter().peekable(), Duration::ZERO);
+        let mut ends = ends.into_iter().peekable();
+        let mut time = Duration::ZERO;
         for number in 0.. {
             // A round may have no steps.
             advance(&mut time, Schedule::start_of(number)).await;
@@ -181,6 +185,7 @@ impl Player {
                     advance(&mut time, end).await;
                     self.remove_rules(|rule| rule.id == id).await;
                 }
+
                 advance(&mut time, step.at).await;
                 if number > 0 && index == 0 {
                     self.remove_rules(|rule| rule.state != RuleState::Active).await;
@@ -203,6 +208,7 @@ impl Player {
             tokio::time::sleep(REQUEST_POLL).await;
             self.notice_setup().await;
         }
+
         let hits = match &step.action {
             StepAction::Rule(rule) => return self.add_rule(step.kind, (**rule).clone()).await.map(drop),
             StepAction::Fault(fault, duration) => self.inject(fault, *duration).await.map(|()| 1)?,

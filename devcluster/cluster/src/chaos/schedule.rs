@@ -212,7 +212,8 @@ impl<'a> Round<'a> {
     }
 
     fn episode(&mut self, span: RangeInclusive<u64>, outage: RangeInclusive<u64>, faults: &mut [NodeFault]) {
-        let (start, calm) = (*span.start(), span.end() - CALM_MS);
+        let start = *span.start();
+        let calm = span.end() - CALM_MS;
         let outage = self.time(outage);
         let code = self.pick(&[ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::NOT_LEADER_OR_FOLLOWER]);
         self.add_rule(start, ChaosKind::Outage, rule(&[ApiKey::Produce], error(code)), outage);
@@ -225,7 +226,8 @@ impl<'a> Round<'a> {
         }
 
         // Each rule waits for a write until the next one begins.
-        let (mut at, mut next) = (start, start + outage);
+        let mut at = start;
+        let mut next = start + outage;
         while at < calm {
             next = (next + self.time(2_000..=4_000)).min(calm);
             let late_error =
@@ -258,9 +260,14 @@ impl<'a> Round<'a> {
     }
 
     fn aim(&mut self, fault: NodeFault) -> Fault {
-        let broker = self.below(self.schedule.brokers.len());
-        let broker = self.schedule.brokers.get(broker).filter(|_| self.below(4) > 0);
-        let targets = vec![broker.map_or(Target::Controller, |id| Target::Node(*id))];
+        let index = self.below(self.schedule.brokers.len());
+        // One fault in four hits the active controller.
+        let target = match self.schedule.brokers.get(index) {
+            Some(id) if self.below(4) > 0 => Target::Node(*id),
+            _ => Target::Controller,
+        };
+        let targets = vec![target];
+
         match fault {
             NodeFault::Process(action) => Fault::Process { action, targets },
             NodeFault::Partition => Fault::Partition { groups: vec![targets] },

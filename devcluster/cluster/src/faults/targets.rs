@@ -198,9 +198,9 @@ pub fn resolve(targets: &[Target], view: &View<'_>) -> Result<BTreeSet<i32>, Tar
             }
             Target::Rack(rack) => {
                 let before = nodes.len();
-                let there = |node: &&NodeState| node.rack.as_deref() == Some(rack.as_str());
-                nodes.extend(view.nodes.iter().filter(there).map(|node| node.id));
-                if nodes.len() == before && !view.nodes.iter().any(|node| there(&node)) {
+                let is_in_rack = |node: &&NodeState| node.rack.as_deref() == Some(rack.as_str());
+                nodes.extend(view.nodes.iter().filter(is_in_rack).map(|node| node.id));
+                if nodes.len() == before && !view.nodes.iter().any(|node| is_in_rack(&node)) {
                     return Err(TargetError::NoRack(rack.clone()));
                 }
             }

@@ -84,7 +84,8 @@ fn unmap_program() {
 
 /// Returns the read-only mappings of a file that neither the loader nor a debugger has changed.
 fn unchanged_mappings(smaps: &str, file: &str) -> Vec<Range<usize>> {
-    let (mut found, mut current) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut current = None;
     let address = |text| usize::from_str_radix(text, 16).ok();
     for line in smaps.lines() {
         match line.split_whitespace().collect::<Vec<_>>()[..] {

@@ -77,6 +77,7 @@ impl Port {
             }
             _ => PortError::Refused { port, source },
         };
+
         match rule {
             PortRule::Exactly(number) => match bind(number) {
                 Ok(port) => Ok(port),

@@ -126,18 +126,23 @@ fn check_feature_levels(spec: &Spec) -> Result<(), PlanError> {
 /// Returns the listeners of the cluster, after checking that the options for security fit together.
 pub(crate) fn listeners(spec: &Spec, observed: Option<&State>) -> Result<Listeners, PlanError> {
     let mode = observed.map_or(spec.secure, |state| state.secure);
-    if let Some(state) = observed.filter(|_| spec.secure.is_some() && spec.secure != mode) {
+    if let Some(state) = observed
+        && spec.secure.is_some()
+        && spec.secure != mode
+    {
         return Err(PlanError::SecureMode { name: state.name.clone(), has: describe_mode(mode) });
     }
     if spec.wrong_certificate.is_some() && mode.is_none() {
         return Err(PlanError::WrongCertificateWithoutSecure);
     }
+
     let mut merged = observed.map(|state| state.properties.clone()).unwrap_or_default();
     merged.extend(spec.properties.clone());
     let listeners = properties::listeners(&planned_properties(mode, &merged))?;
     match mode.filter(|mode| mode.protocol() != listeners.brokers[0].protocol) {
         Some(mode) => {
-            let (name, protocol) = (mode.name(), mode.protocol().name());
+            let name = mode.name();
+            let protocol = mode.protocol().name();
             let reason =
                 format!("with --secure {name}, the first listener must have the protocol {protocol}");
             Err(PlanError::PropertyValue { reason })
@@ -155,12 +160,14 @@ pub fn plan(
     taken: &BTreeSet<u16>,
     new_id: String,
 ) -> Result<Plan, PlanError> {
-    let replaced = observed.filter(|_| spec.replaces_settings).map(|state| without_settings(state, spec));
+    let replaced =
+        if spec.replaces_settings { observed.map(|state| without_settings(state, spec)) } else { None };
     let observed = replaced.as_ref().or(observed);
     let listeners = listeners(spec, observed)?.brokers;
     let listed_port =
         Some(listeners[0].port).filter(|port| *port != 0 && spec.properties.contains_key("listeners"));
     let spec = &Spec { port: spec.port.or(listed_port), ..spec.clone() };
+
     let mut plan = match observed {
         Some(state) if seed.is_some() => return Err(PlanError::Metadata { name: state.name.clone() }),
         Some(state) => plan_existing(spec, state)?,
@@ -169,21 +176,23 @@ pub fn plan(
             None => plan_new(spec, taken, new_id)?,
         },
     };
+
     let rule =
         |port: u16| if port == 0 || spec.port == Some(0) { PortRule::Any } else { PortRule::From(port) };
     plan.more_listeners = listeners[1..].iter().map(|other| (other.name.clone(), rule(other.port))).collect();
-    if observed
-        .is_some_and(|state| state.properties.get("listeners") != plan.state.properties.get("listeners"))
-    {
+    let listeners_changed = observed
+        .is_some_and(|state| state.properties.get("listeners") != plan.state.properties.get("listeners"));
+    if listeners_changed {
         plan.nodes.iter_mut().for_each(|planned| planned.node.listener_ports.clear());
     }
+
     // The metadata log of a dynamic quorum has the addresses of its voters.
-    if let Some(port) =
-        spec.controller_port.filter(|_| !observed.is_some_and(|state| state.has_dynamic_quorum))
-    {
+    let has_dynamic_quorum = observed.is_some_and(|state| state.has_dynamic_quorum);
+    if !has_dynamic_quorum && let Some(port) = spec.controller_port {
         let rules = plan.nodes.iter_mut().filter_map(|planned| planned.controller_port.as_mut());
         rules.for_each(|rule| *rule = PortRule::From(port));
     }
+
     plan.set_node_properties(spec)?;
     // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
     plan.state.listen = spec.listen;
@@ -194,6 +203,7 @@ pub fn plan(
     if let Some(choice) = spec.registry {
         plan.state.registry_port = choice.port(plan.state.registry_port);
     }
+
     let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u16;
     match spec.advertise.as_ref().and_then(|advertise| advertise.port) {
         Some(first) if first.checked_add(brokers - 1).is_none() => {

@@ -118,8 +118,10 @@ pub fn too_few_brokers(properties: &BTreeMap<String, String>, brokers: usize) ->
 
 /// Returns the defaults that pause retention in a cluster from an import or a snapshot. Its data can be weeks old.
 pub(crate) fn import_defaults(state: &State) -> BTreeMap<String, String> {
-    let defaults = PAUSED_RETENTION.into_iter().filter(|_| state.is_imported);
-    defaults.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    if !state.is_imported {
+        return BTreeMap::new();
+    }
+    PAUSED_RETENTION.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 /// Pauses retention, even if the user has set its intervals before.

@@ -36,6 +36,7 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
     if spec.ephemeral && !state.ephemeral {
         return refuse("--ephemeral".to_owned(), " and keeps its data".to_owned());
     }
+
     let brokers: Vec<_> = state.nodes.iter().filter(|node| node.roles.is_broker()).collect();
     if let Some(nodes) = spec.nodes.filter(|nodes| *nodes as usize != brokers.len()) {
         return refuse(format!("--nodes {nodes}"), format!(" with {}", counted(brokers.len(), "broker")));
@@ -45,6 +46,7 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         let has = format!(" with {}", counted(controllers, "controller"));
         return refuse(format!("--controllers {wanted}"), has);
     }
+
     let is_separate = state.nodes.iter().any(|node| node.roles == Roles::Controller);
     match spec.layout {
         Some(Layout::Separate) if !is_separate => {
@@ -55,10 +57,12 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         }
         _ => {}
     }
+
     let first = brokers.first().map_or(0, |node| node.broker_port);
     if let Some(port) = spec.port.filter(|port| *port != 0 && *port != first) {
         return refuse(format!("--port {port}"), format!(" on port {first}"));
     }
+
     let racks = || brokers.iter().map(|node| node.rack.as_deref());
     if !spec.racks.is_empty()
         && !racks().eq(spec.racks.iter().cycle().take(brokers.len()).map(|rack| Some(rack.as_str())))
@@ -66,6 +70,7 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         let has: Vec<_> = racks().map(|rack| rack.unwrap_or("none")).collect();
         return refuse(format!("--racks {}", spec.racks.join(",")), format!(" with racks {}", has.join(",")));
     }
+
     if let Some(profile) = spec.profile.filter(|profile| *profile != state.profile) {
         let has = format!(" with profile {}", profile_name(state.profile));
         return refuse(format!("--profile {}", profile_name(profile)), has);
@@ -89,14 +94,18 @@ fn other_registry(spec: &Spec, state: &State) -> Option<(String, String)> {
 /// Returns the first option for addresses that does not match, and the current value.
 fn other_address(spec: &Spec, state: &State) -> Option<(String, String)> {
     let beyond_localhost = |listen: Option<IpAddr>| listen.filter(|address| !is_localhost(*address));
-    if let Some(listen) =
-        spec.listen.filter(|_| beyond_localhost(spec.listen) != beyond_localhost(state.listen))
+    if let Some(listen) = spec.listen
+        && beyond_localhost(spec.listen) != beyond_localhost(state.listen)
     {
         let has =
             beyond_localhost(state.listen).map_or_else(|| "localhost only".to_owned(), |has| has.to_string());
         return Some((format!("--listen {listen}"), format!(" and listens on {has}")));
     }
-    let advertise = spec.advertise.as_ref().filter(|_| spec.advertise != state.advertise)?;
+
+    if spec.advertise == state.advertise {
+        return None;
+    }
+    let advertise = spec.advertise.as_ref()?;
     let has = state
         .advertise
         .as_ref()
@@ -152,10 +161,13 @@ fn other_property(spec: &Spec, state: &State) -> Option<(String, String)> {
 
 /// Returns the first option for security that does not match, and the current value.
 fn other_security(spec: &Spec, state: &State) -> Option<(String, String)> {
-    if let Some(mode) = spec.secure.filter(|_| spec.secure != state.secure) {
+    if let Some(mode) = spec.secure
+        && spec.secure != state.secure
+    {
         return Some((format!("--secure {}", mode.name()), format!(" {}", describe_mode(state.secure))));
     }
-    if let Some(defect) = spec.wrong_certificate.filter(|_| spec.wrong_certificate != state.wrong_certificate)
+    if let Some(defect) = spec.wrong_certificate
+        && spec.wrong_certificate != state.wrong_certificate
     {
         return Some((format!("--wrong-certificate {}", defect.name()), " without it".to_owned()));
     }

@@ -42,7 +42,14 @@ impl ScramCredential {
 
     pub(crate) fn record(&self) -> MetadataRecord {
         let Self { name, mechanism, salt, stored_key, server_key, iterations } = self.clone();
-        let (salt, stored_key, server_key) = (salt.into(), stored_key.into(), server_key.into());
-        UserScramCredentialRecord { name, mechanism, salt, stored_key, server_key, iterations }.into()
+        UserScramCredentialRecord {
+            name,
+            mechanism,
+            salt: salt.into(),
+            stored_key: stored_key.into(),
+            server_key: server_key.into(),
+            iterations,
+        }
+        .into()
     }
 }

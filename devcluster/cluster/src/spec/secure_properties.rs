@@ -77,6 +77,7 @@ pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, own: &Propertie
         }
     }
     all.extend(own.clone());
+
     let others = own.get("super.users").map(|users| format!(";{users}")).unwrap_or_default();
     // Other rules may keep the subject of the administrator's certificate.
     let subject = if own.contains_key(MAPPING_RULES) { format!(";User:CN={ADMIN}") } else { String::new() };

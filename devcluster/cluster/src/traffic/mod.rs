@@ -165,17 +165,19 @@ impl Traffic {
 
     /// Returns the receiver for the requests of a node.
     pub(crate) fn sink(self: &Arc<Self>, node: NodeId) -> RequestSink {
-        let (asked, told) = (Arc::clone(self), Arc::clone(self));
+        let for_detail = Arc::clone(self);
+        let for_observe = Arc::clone(self);
         RequestSink {
-            detail: Box::new(move || asked.detail()),
-            observe: Box::new(move |observation, now| told.observe(node, observation, now)),
+            detail: Box::new(move || for_detail.detail()),
+            observe: Box::new(move |observation, now| for_observe.observe(node, observation, now)),
         }
     }
 
     /// Starts a trace. It gets every request that a node receives after this call.
     pub(crate) fn subscribe(self: &Arc<Self>, options: TraceOptions) -> Subscription {
         let (sender, queue) = mpsc::channel(QUEUE_MAX_REQUESTS);
-        let (backlog, started) = (Arc::new(Backlog::default()), Clock::now().mono);
+        let backlog = Arc::new(Backlog::default());
+        let started = Clock::now().mono;
         let trace = RunningTrace { options, started, queue: sender, backlog: Arc::clone(&backlog) };
         self.change_traces(|traces| traces.push(trace));
         Subscription { queue, backlog, traffic: Arc::clone(self) }
@@ -194,7 +196,8 @@ impl Traffic {
 
     /// Records that these groups were made to rebalance, which is no mistake of their members.
     pub(crate) fn rebalances_forced(&self, groups: &[RebalancedGroup]) {
-        let (mut table, now) = (locked(&self.clients), Clock::now());
+        let mut table = locked(&self.clients);
+        let now = Clock::now();
         groups.iter().for_each(|forced| table.rebalance_forced(&forced.group, now));
     }
 

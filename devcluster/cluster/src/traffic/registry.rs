@@ -44,6 +44,7 @@ impl RegistryTraffic {
             let message = format!("fault rule {rule} ({action}) hits {:?} of {}", open.line, open.address);
             logs::sink(&self.logs, logs::SUPERVISOR)(Level::Info, &message);
         }
+
         let ending =
             open.hits.iter().copied().find(|(_, action)| !matches!(action, FaultAction::Delay { .. }));
         let response = match ending {
@@ -57,14 +58,20 @@ impl RegistryTraffic {
                 return None;
             }
             // The only other action that the registry supports closes the connection after the work.
-            _ => Some(exchange.answer.await).filter(|_| ending.is_none()),
+            Some(_) => {
+                exchange.answer.await;
+                None
+            }
+            None => Some(exchange.answer.await),
         };
+
         for (rule, action) in &open.hits {
             if let FaultAction::Delay { ms } = action {
                 let removed = wait_while(|| self.rules.contains(*rule));
                 let _ = tokio::time::timeout(Duration::from_millis(*ms), removed).await;
             }
         }
+
         open.outcome =
             if response.is_some() { RequestOutcome::Answered } else { RequestOutcome::ClosedByNode };
         open.response =
@@ -117,14 +124,17 @@ impl<'a> OpenRequest<'a> {
 
     /// Describes the request. Its headers are left out, because they have the credentials.
     fn trace_line(&self, with_messages: bool) -> TraceLine {
-        let (request, response) = (self.request, self.response.as_ref());
+        let request = self.request;
+        let response = self.response.as_ref();
         let answer = response.map(|(_, text)| body(text.as_bytes())).unwrap_or_default();
+
         let mut summary = self.line.clone();
         summary.extend(request.uri().query().map(|query| format!("?{query}")));
         summary.extend(response.map(|(status, _)| format!(" -> {status}")));
         summary.extend(
             ["id", "version"].iter().filter_map(|name| Some(format!(", {name} {}", answer[name].as_i64()?))),
         );
+
         let error = |(status, _): &(u16, String)| RequestError {
             name: format!("HTTP_{status}"),
             code: i16::try_from(*status).unwrap_or_default(),
@@ -138,12 +148,20 @@ impl<'a> OpenRequest<'a> {
                 .find(|(_, action)| matches!(action, FaultAction::RegistryError(_)))
                 .map(|hit| hit.0),
         };
+
         let sent = || {
-            let (method, uri) = (request.method().as_str(), request.uri());
-            json!({ "method": method, "path": uri.path(), "query": uri.query(), "body": body(request.body()) })
+            json!({
+                "method": request.method().as_str(),
+                "path": request.uri().path(),
+                "query": request.uri().query(),
+                "body": body(request.body()),
+            })
         };
-        let received =
-            response.filter(|_| with_messages).map(|(status, _)| json!({ "status": status, "body": answer }));
+        let received = match response {
+            Some((status, _)) if with_messages => json!({ "status": status, "body": answer }),
+            _ => Value::Null,
+        };
+
         TraceLine {
             timestamp_ms: self.received.wall_ms,
             node: TraceLine::REGISTRY_NODE,
@@ -166,7 +184,7 @@ impl<'a> OpenRequest<'a> {
             request_bytes: request.body().len(),
             response_bytes: response.map_or(0, |(_, text)| text.len()),
             request: if with_messages { sent() } else { Value::Null },
-            response: received.unwrap_or_default(),
+            response: received,
         }
     }
 }

@@ -40,7 +40,9 @@ pub(crate) async fn send(
             () = cluster_ended => {}
         }
     };
-    let (mut stopped, mut is_running) = (std::pin::pin!(stopped), true);
+    let mut stopped = std::pin::pin!(stopped);
+    let mut is_running = true;
+
     loop {
         let mut batch = Vec::new();
         tokio::select! {
@@ -52,11 +54,14 @@ pub(crate) async fn send(
             }
             _ = subscription.queue.recv_many(&mut batch, BATCH_REQUESTS) => {}
         }
-        let (is_last, bytes) = (batch.is_empty(), batch.iter().map(QueuedRequest::bytes).sum());
+
+        let is_last = batch.is_empty();
+        let bytes = batch.iter().map(QueuedRequest::bytes).sum();
         // Converting is slow and may read files, so it must not run on the thread of the supervisor.
         let lines = tokio::task::spawn_blocking(move || lines(batch, with_messages)).await?;
         write.write_all(&lines).await?;
         subscription.backlog.bytes.fetch_sub(bytes, Ordering::Relaxed);
+
         match subscription.backlog.dropped.swap(0, Ordering::Relaxed) {
             0 => {}
             count => write.write_all(&line(&TraceEvent::Dropped(count))).await?,
