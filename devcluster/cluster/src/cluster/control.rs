@@ -295,11 +295,13 @@ impl Remote {
     }
 
     async fn exchange(&self, request: &Request) -> Result<(Reply, BufReader<UnixStream>), RemoteError> {
-        let (mut stream, mut text) = (BufReader::new(self.send(request).await?), String::new());
+        let mut stream = BufReader::new(self.send(request).await?);
+        let mut text = String::new();
         (&mut stream).take(REPLY_MAX_BYTES).read_line(&mut text).await?;
         if text.is_empty() {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
+
         let reply =
             serde_json::from_str(&text).map_err(|error| RemoteError::InvalidResponse(error.to_string()))?;
         Ok((reply, stream))
@@ -370,9 +372,11 @@ async fn serve_trace(
     read: impl AsyncRead + Unpin,
     mut write: OwnedWriteHalf,
 ) {
-    let (with_messages, mut ended) = (options.with_messages, cluster.inner.ended.subscribe());
+    let with_messages = options.with_messages;
+    let mut ended = cluster.inner.ended.subscribe();
     let subscription = cluster.inner.traffic.subscribe(options);
     drop(cluster);
+
     if write.write_all(&line(&Reply::Trace)).await.is_ok() {
         let ended = async move { drop(ended.wait_for(Option::is_some).await) };
         // An error means that the reader has gone.

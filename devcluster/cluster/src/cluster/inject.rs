@@ -38,7 +38,8 @@ impl Cluster {
     ) -> Result<Vec<NodeReport>, FaultError> {
         let effects = match fault {
             Fault::Process { action, targets } => {
-                let (action, nodes) = (*action, self.resolve(targets).await?);
+                let action = *action;
+                let nodes = self.resolve(targets).await?;
                 let reports = self.ask(|reply| Command::Act { action, nodes, duration, reply }).await;
                 return Ok(reports.unwrap_or_default());
             }
@@ -60,13 +61,16 @@ impl Cluster {
             }
             Fault::Disk { defect, targets, log_dir } => {
                 let nodes = self.resolve(targets).await?;
-                log_dir.map_or(Ok(()), |number| self.check_log_dir(&nodes, number))?;
+                if let Some(number) = log_dir {
+                    self.check_log_dir(&nodes, *number)?;
+                }
                 nodes
                     .into_iter()
                     .map(|node| Effect::Disk { node, defect: *defect, log_dir: *log_dir })
                     .collect()
             }
         };
+
         let reports = self.ask(|reply| Command::Fault(FaultCommand::Add { effects, duration, reply })).await;
         Ok(reports.unwrap_or_default())
     }

@@ -188,6 +188,7 @@ impl Cluster {
             snapshots = self.snapshots().await;
             seen = ask_all(&snapshots).await;
         }
+
         let views = snapshots.iter().zip(&seen).map(|(snapshot, seen)| {
             let view = NodeView {
                 cut_off: snapshot.cut_off.clone(),
@@ -204,6 +205,7 @@ impl Cluster {
             faults: self.active_faults().await,
             ..ClusterStatus::down(state, self.inner.cluster_dir.dir().display().to_string())
         };
+
         if let Some(cluster) = readiness::controller_status(&seen) {
             status.offline_partitions = Some(cluster.offline);
             status.offline_examples.clone_from(&cluster.offline_examples);

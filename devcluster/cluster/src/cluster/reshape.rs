@@ -61,6 +61,7 @@ impl Cluster {
         let _only_change = self.inner.reshaping.lock().await;
         let unchanged =
             |node: &NodeState| ChangedNode { node: NodeView::of(node, "unchanged", None), notes: Vec::new() };
+
         match change {
             NodeChange::Add(new) => {
                 self.ready(timeout).await?;
@@ -99,7 +100,8 @@ impl Cluster {
     /// # Errors
     /// Fails like [`Cluster::ready`].
     pub async fn balance_leaders(&self, patience: Duration, timeout: Duration) -> Result<(), UpError> {
-        let (began, state) = (Instant::now(), self.state());
+        let began = Instant::now();
+        let state = self.state();
         let brokers = self.brokers(&self.snapshots().await).await;
         let is_behind = |found: &Assignment| {
             !found.isr.is_empty()
@@ -110,6 +112,7 @@ impl Cluster {
         {
             tokio::time::sleep(ISR_POLL.max(began.elapsed() / 20)).await;
         }
+
         if let Err(reason) = brokers.elect_preferred_leaders(timeout).await {
             self.log(Level::Warn, &format!("cannot elect the preferred leaders: {reason}"));
         }
@@ -190,9 +193,11 @@ impl Cluster {
         force: bool,
         timeout: Duration,
     ) -> Result<ChangedNode, NodeChangeError> {
-        let (id, voters) = (node.id, self.voters().await);
+        let id = node.id;
+        let voters = self.voters().await;
         self.reshape(State::clone(&self.state()), Vec::new()).await?;
         self.stop_node(id).await;
+
         // The ISRs may have shrunk since the first check.
         if !force {
             let check =
@@ -202,6 +207,7 @@ impl Cluster {
                 return Err(error);
             }
         }
+
         self.ask(|reply| Command::ReplaceDisk(id, reply)).await.transpose()?;
         self.act_on(Action::Start, [id].into()).await;
         let note = match self.ready(timeout).await {
@@ -253,11 +259,13 @@ impl Cluster {
     }
 
     async fn voters(&self) -> Voters {
-        let (state, seen) = (self.state(), ask_all(&self.snapshots().await).await);
+        let state = self.state();
+        let seen = ask_all(&self.snapshots().await).await;
         let Some(quorum) = readiness::newest_quorum(&seen) else {
             let all = state.controllers().map(|node| node.id).collect();
             return Voters { is_dynamic: state.has_dynamic_quorum, all, following: BTreeSet::new() };
         };
+
         let active = readiness::controller(&seen);
         let follows = |seen: &&Seen| {
             seen.status.is_some()

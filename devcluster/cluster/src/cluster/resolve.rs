@@ -38,6 +38,7 @@ impl Cluster {
         } else {
             None
         };
+
         // A broker that has not received the latest metadata may still name a node that is down.
         let unless_down = |role: &str, id: i32| match snapshot_of(&snapshots, id) {
             Some(snapshot) if snapshot.handle.is_none() => {
@@ -45,6 +46,7 @@ impl Cluster {
             }
             _ => Ok(id),
         };
+
         let mut roles = BTreeMap::new();
         for target in targets {
             let holder = match target {
@@ -64,6 +66,7 @@ impl Cluster {
             };
             roles.insert(target.clone(), holder);
         }
+
         targets::resolve(targets, &View { nodes: &self.state().nodes, controller, roles: &roles })
     }
 }
