@@ -197,8 +197,11 @@ impl Dispatcher {
             }
             if outcome.is_ok() {
                 self.faults.ledger.record(action, node, until);
-                self.faults.losing_power.extend((action == Action::PowerOff).then_some(node));
+                if action == Action::PowerOff {
+                    self.faults.losing_power.insert(node);
+                }
             }
+
             let changed = matches!(outcome, Ok(Outcome::Changed | Outcome::Ending));
             let report =
                 NodeReport { error: outcome.err(), ..NodeReport::new(node, self.state_of(node), changed) };
@@ -206,6 +209,7 @@ impl Dispatcher {
             report.add_power_loss(self.finish_power_loss(node));
             reports.push(report);
         }
+
         // A node that was resumed may have to restart.
         self.restart_nodes();
         if ending.is_empty() {
@@ -275,7 +279,8 @@ impl Dispatcher {
         match host.start(&self.site) {
             Ok(handle) => {
                 let mut exit = handle.watch_exit();
-                let (commands, run) = (self.commands.clone(), host.run);
+                let commands = self.commands.clone();
+                let run = host.run;
                 // Applied before the node's first event, because a restart must not restore links.
                 self.apply_to_links(node);
                 tokio::spawn(async move {

@@ -79,14 +79,17 @@ impl Site {
             host: HOST.to_owned(),
             port: other.controller_port,
         });
+
         let mut properties = self.replication.clone();
         properties.extend(import_defaults(&self.state));
         properties.extend(self.settings.properties.clone());
         properties.extend(self.state.node_properties.get(&node.id).cloned().unwrap_or_default());
-        let quorum = match self.state.has_dynamic_quorum {
-            true => QuorumMode::Dynamic { initial_voters: BTreeMap::new() },
-            false => QuorumMode::Static,
+        let quorum = if self.state.has_dynamic_quorum {
+            QuorumMode::Dynamic { initial_voters: BTreeMap::new() }
+        } else {
+            QuorumMode::Static
         };
+
         let names = node.log_dir_names(self.state.log_dirs);
         let mut log_dirs = names.iter().map(|name| self.cluster_dir.dir().join(name));
         let first = log_dirs.next().unwrap_or_else(|| self.cluster_dir.dir().join(node.dir_name()));
@@ -217,7 +220,9 @@ impl Host {
 
     /// Tells the node which nodes work, if that has changed. A node that is down learns it at its start.
     pub(crate) fn set_working_nodes(&mut self, nodes: BTreeSet<NodeId>) {
-        if let Some(handle) = self.state.handle().filter(|_| nodes != self.working_nodes) {
+        if nodes != self.working_nodes
+            && let Some(handle) = self.state.handle()
+        {
             handle.send(Event::WorkingNodes(nodes.clone()));
         }
         self.working_nodes = nodes;

@@ -107,12 +107,14 @@ impl<'a> Brokers<'a> {
         let request = CreateTopicsRequest::default()
             .with_topics(distinct.map(|(_, topic)| creatable(topic)).collect())
             .with_timeout_ms(i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX));
+
         let first = topics.first().map_or_else(String::new, |topic| topic.name.clone());
         let response = self.ask(&request.into(), CREATE_TOPICS_VERSION, timeout).await;
         let response = response.map_err(|reason| UpError::Topic { topic: first, reason })?;
         let ResponseKind::CreateTopics(response) = response else {
             unreachable!("the response is decoded with the key of the request")
         };
+
         for result in response.topics {
             let code = ErrorCode(result.error_code);
             if code != ErrorCode::TOPIC_ALREADY_EXISTS && code.ok().is_err() {
@@ -156,9 +158,11 @@ impl<'a> Brokers<'a> {
 
 /// Sends a request and reads its response.
 async fn exchange(stream: &mut TcpStream, request: &RequestKind, version: i16) -> io::Result<ResponseKind> {
-    let (api_key, client_id) = (message::request_key(request), Some("kr-dev".to_owned()));
+    let api_key = message::request_key(request);
+    let client_id = Some("kr-dev".to_owned());
     let header = RequestHeader { api_key, api_version: version, correlation_id: 0, client_id };
     stream.write_all(&message::encode_request(&header, request).map_err(io::Error::other)?.concat()).await?;
+
     let mut frames = FrameReader::new(RESPONSE_MAX_BYTES);
     loop {
         if let Some(frame) = frames.next_frame().map_err(io::Error::other)? {

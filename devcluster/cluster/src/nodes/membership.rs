@@ -131,6 +131,7 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
         (true, false) => Roles::Controller,
         (false, _) => Roles::Broker,
     };
+
     properties::check_of_node(&new.properties)?;
     if roles.is_controller() && !voters.is_dynamic {
         return Err(NodeChangeError::failed(
@@ -144,6 +145,7 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
         state.controllers().count() as u32 + u32::from(roles.is_controller()),
         MAX_NODES,
     )?;
+
     let by_id: BTreeMap<_, _> = state.nodes.iter().map(|node| (node.id, node.roles)).collect();
     let id = new.id.unwrap_or_else(|| next_id(&by_id, roles));
     if state.node(id).is_some() {
@@ -152,7 +154,8 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
             "choose another --id, or leave it out",
         ));
     }
-    let after = |ports: &mut dyn Iterator<Item = u16>| {
+
+    let after_highest = |ports: &mut dyn Iterator<Item = u16>| {
         ports.max().and_then(|last| last.checked_add(1)).map_or(PortRule::Any, PortRule::From)
     };
     let mut chosen = new.port.map(|port| if port == 0 { PortRule::Any } else { PortRule::Exactly(port) });
@@ -161,16 +164,17 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
     if roles.is_broker() {
         planned.node.rack = new.rack.clone().or_else(|| smallest_rack(state));
         planned.broker_port =
-            chosen.take().or(Some(after(&mut state.brokers().map(|node| node.broker_port))));
+            chosen.take().or(Some(after_highest(&mut state.brokers().map(|node| node.broker_port))));
         for listener in plan::listeners(&Spec::default(), Some(state))?.brokers.iter().skip(1) {
             let mut ports =
                 state.brokers().filter_map(|node| node.listener_ports.get(&listener.name).copied());
-            more_listeners.push((listener.name.clone(), after(&mut ports)));
+            more_listeners.push((listener.name.clone(), after_highest(&mut ports)));
         }
     }
+
     if roles.is_controller() {
         planned.controller_port =
-            chosen.or(Some(after(&mut state.controllers().map(|node| node.controller_port))));
+            chosen.or(Some(after_highest(&mut state.controllers().map(|node| node.controller_port))));
     }
     Ok(Plan { state: state.clone(), nodes: vec![planned], more_listeners })
 }
@@ -190,7 +194,9 @@ pub(crate) fn check_removal(
 ) -> Result<(), NodeChangeError> {
     let id = node.id;
     let brokers = state.brokers().count();
-    let (mut reasons, mut hints) = (Vec::new(), Vec::new());
+    let mut reasons = Vec::new();
+    let mut hints = Vec::new();
+
     let hosted: Vec<&Assignment> = partitions.iter().filter(|found| found.replicas.contains(&id)).collect();
     let is_last_broker = node.roles.is_broker() && brokers == 1;
     if is_last_broker {
@@ -206,9 +212,12 @@ pub(crate) fn check_removal(
             "move its replicas with `kr reassign plan drain {id} --out - | kr reassign run - --yes`"
         ));
     }
+
     if voters.all.contains(&id) {
         reasons.push("it is a voter".to_owned());
-        hints.extend((!voters.is_dynamic).then(|| UPGRADE_HINT.to_owned()));
+        if !voters.is_dynamic {
+            hints.push(UPGRADE_HINT.to_owned());
+        }
         if voters.all.len() == 1 {
             hints
                 .push("add a voter with `kr dev node add --roles controller` and `kr quorum add`".to_owned());
@@ -224,7 +233,9 @@ pub(crate) fn check_disk_replacement(
     voters: &Voters,
     partitions: &[Assignment],
 ) -> Result<(), NodeChangeError> {
-    let (mut reasons, mut hints) = (Vec::new(), Vec::new());
+    let mut reasons = Vec::new();
+    let mut hints = Vec::new();
+
     let is_last_copy =
         |found: &&Assignment| found.replicas.contains(&id) && found.isr.iter().all(|other| *other == id);
     let lost: Vec<&Assignment> = partitions.iter().filter(is_last_copy).collect();
@@ -235,6 +246,7 @@ pub(crate) fn check_disk_replacement(
                 .to_owned(),
         );
     }
+
     if voters.all.contains(&id) {
         let others = voters.following.iter().filter(|other| **other != id).count();
         if !voters.is_dynamic {
@@ -250,6 +262,7 @@ pub(crate) fn check_disk_replacement(
             hints.push("bring the other voters back or add some; see `kr quorum status`".to_owned());
         }
     }
+
     hints.push("to see what this loss does to the cluster, use --unsafe".to_owned());
     refuse_if_any(&format!("replace the disk of node {id}"), &reasons, hints)
 }

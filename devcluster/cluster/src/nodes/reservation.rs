@@ -50,7 +50,9 @@ pub(crate) async fn reserve_ports_with_retry(
 }
 
 fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host>, PortError> {
-    let (for_brokers, for_controllers) = (addresses(plan.state.listen), addresses(None));
+    let for_brokers = addresses(plan.state.listen);
+    let for_controllers = addresses(None);
+
     // A port that is reserved for another cluster or requested by another node must not be used by a node that accepts
     // any port.
     let mut promised: BTreeSet<u16> = others.keys().copied().collect();
@@ -63,16 +65,19 @@ fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host
             }
         }));
     }
+
     // Linux may let a second socket bind a port that does not listen yet, so binding alone does not exclude it.
     let mut take = |rule: PortRule, addresses: &[IpAddr]| {
         let port = take(rule, addresses, &promised, others)?;
         promised.insert(port.number());
         Ok::<_, PortError>(port)
     };
+
     // Brokers come first, because users type their ports.
     let mut reserved = Vec::new();
     for NodePlan { node, broker_port, .. } in &plan.nodes {
-        let (mut node, mut ports) = (node.clone(), Vec::new());
+        let mut node = node.clone();
+        let mut ports = Vec::new();
         if let Some(rule) = broker_port {
             let first = take(*rule, &for_brokers)?;
             node.broker_port = first.number();
@@ -86,6 +91,7 @@ fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host
         }
         reserved.push((node, ports));
     }
+
     for ((node, ports), planned) in reserved.iter_mut().zip(&plan.nodes) {
         if let Some(rule) = planned.controller_port {
             let port = take(rule, &for_controllers)?;

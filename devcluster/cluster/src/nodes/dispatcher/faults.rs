@@ -135,28 +135,34 @@ impl Dispatcher {
     fn heal(&mut self, reply: oneshot::Sender<Vec<NodeReport>>) {
         let ended = self.faults.ledger.remove(|_| true);
         self.end_faults(&ended);
+
         let down = self.hosts.values().filter(|host| !matches!(host.state, HostState::Running(_)));
         self.faults.restarts.extend(down.map(|host| host.node.id));
         let mut changed: BTreeSet<i32> = ended.iter().flat_map(Effect::nodes).collect();
         changed.extend(&self.faults.restarts);
         self.restart_nodes();
+
         let reports = self.hosts.iter().map(|(node, host)| NodeReport {
             error: host.state.reason(),
             ..NodeReport::new(*node, self.state_of(*node), changed.contains(node))
         });
-        let (reports, nodes) = (reports.collect(), self.faults.restarts.clone());
-        match nodes.is_empty() {
-            true => drop(reply.send(reports)),
-            false => self.waiting.push(Waiting { nodes, reports, reply }),
+        let reports = reports.collect();
+        let nodes = self.faults.restarts.clone();
+        if nodes.is_empty() {
+            let _ = reply.send(reports);
+        } else {
+            self.waiting.push(Waiting { nodes, reports, reply });
         }
     }
 
     /// Starts the nodes that must start and that no fault holds. One that still runs is shut down first.
     pub(super) fn restart_nodes(&mut self) {
         for node in self.faults.restarts.clone() {
-            let Some(host) = self.hosts.get(&node).filter(|_| !self.faults.ledger.holds(node)) else {
+            let Some(host) = self.hosts.get(&node) else { continue };
+            if self.faults.ledger.holds(node) {
                 continue;
-            };
+            }
+
             let action = if host.state.handle().is_some() { Action::Stop } else { Action::Start };
             if !matches!(host.state, HostState::Stopping(_)) {
                 let failed =
