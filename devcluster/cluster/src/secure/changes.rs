@@ -71,8 +71,11 @@ pub fn write_login(
     name: &str,
     password: Option<&Secret>,
 ) -> Result<Option<Secret>, UpError> {
-    let (mode, dir) = (mode(state)?, SecurityDir::of(cluster_dir));
-    if let Some(password) = password.filter(|_| mode.mechanism().is_some()) {
+    let mode = mode(state)?;
+    let dir = SecurityDir::of(cluster_dir);
+    if mode.mechanism().is_some()
+        && let Some(password) = password
+    {
         files::write_private(&dir.password(name), password.expose())?;
     }
     let login = Login::create(&dir, state, mode, name)?;
@@ -86,7 +89,9 @@ pub fn write_login(
 /// # Errors
 /// Fails if the cluster asks for no certificates, the user is built in, or a file cannot be written.
 pub fn write_strimzi_login(cluster_dir: &ClusterDir, state: &State, name: &str) -> Result<Login, UpError> {
-    let (mode, dir) = (mode(state)?, SecurityDir::of(cluster_dir));
+    let mode = mode(state)?;
+    let dir = SecurityDir::of(cluster_dir);
+
     let refused = |reason: &str| UpError::Security {
         action: format!("add user \"CN={name}\""),
         reason: reason.to_owned(),
@@ -97,6 +102,7 @@ pub fn write_strimzi_login(cluster_dir: &ClusterDir, state: &State, name: &str) 
     if [ADMIN, ANONYMOUS].contains(&name) {
         return Err(refused("the cluster has its own user with this name"));
     }
+
     certificates::issue_for_strimzi_user(&dir, state, name)?;
     let login = Login::create(&dir, state, mode, name)?;
     login.write_files()?;

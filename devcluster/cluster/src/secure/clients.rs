@@ -101,6 +101,7 @@ impl Login {
             properties.push(("ssl.keystore.location", self.file(KEYSTORE)));
         }
         properties.extend(self.credentials(format!("file:{}", text(&self.dir.password(&self.name)))));
+
         let source = match self.mode {
             SecureMode::Tls | SecureMode::Mtls => None,
             SecureMode::Plain | SecureMode::Scram => Some((BASIC_SOURCE, "SASL_INHERIT".to_owned())),
@@ -108,7 +109,9 @@ impl Login {
                 Some(("bearer.auth.credentials.source", "SASL_OAUTHBEARER_INHERIT".to_owned()))
             }
         };
-        properties.extend(source.filter(|_| self.registry_url.is_some()));
+        if self.registry_url.is_some() {
+            properties.extend(source);
+        }
         properties
     }
 

@@ -58,12 +58,14 @@ pub(crate) fn prepare(cluster_dir: &ClusterDir, state: &State) -> Result<NodeSet
         let dir = SecurityDir::of(cluster_dir);
         certificates::create_authority(&dir, state)?;
         certificates::issue_for_brokers(&dir, state)?;
+
         let mut names: BTreeSet<String> = dir.users()?.into_keys().collect();
         names.extend(mode.first_users().map(str::to_owned));
         for name in &names {
             let login = Login::create(&dir, state, mode, name)?;
             login.write_files()?;
-            if let Some(password) = login.password.filter(|_| mode == SecureMode::Scram)
+            if mode == SecureMode::Scram
+                && let Some(password) = login.password
                 && mode.first_users().contains(&name.as_str())
             {
                 let salt: [u8; 16] = rand::random();
@@ -72,6 +74,7 @@ pub(crate) fn prepare(cluster_dir: &ClusterDir, state: &State) -> Result<NodeSet
         }
         settings.properties = broker::properties(mode, &dir, &state.properties)?;
     }
+
     if state.learns_acls {
         settings.properties.insert(AUTHORIZER.to_owned(), kr_client::admin::LEARNING_AUTHORIZER.to_owned());
     }

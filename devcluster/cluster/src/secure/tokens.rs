@@ -85,7 +85,8 @@ impl TokenEndpoint {
     ) {
         let endpoint = Arc::new(self);
         for socket in sockets {
-            let (serving, mut ended) = (http::serve(endpoint.clone(), socket), ended.subscribe());
+            let serving = http::serve(endpoint.clone(), socket);
+            let mut ended = ended.subscribe();
             tokio::spawn(async move {
                 tokio::select! {
                     _ = serving => {}
@@ -130,10 +131,12 @@ impl TokenEndpoint {
     }
 
     fn issue(&self, user: &str) -> (StatusCode, Value) {
-        let (now, lifetime) = (UNIX_EPOCH.elapsed().unwrap_or_default().as_secs(), TOKEN_LIFETIME.as_secs());
+        let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let lifetime = TOKEN_LIFETIME.as_secs();
         let header = json!({ "alg": "ES256", "typ": "JWT", "kid": KEY_ID });
         let claims =
             json!({ "iss": ISSUER, "aud": AUDIENCE, "sub": user, "iat": now, "exp": now + lifetime });
+
         let signed = [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
         let Ok(signature) = self.key.sign(&SystemRandom::new(), signed.as_bytes()) else {
             return (StatusCode::INTERNAL_SERVER_ERROR, json!({ "error": "server_error" }));
@@ -145,7 +148,8 @@ impl TokenEndpoint {
     fn key_set(&self) -> Value {
         // The public key is a format byte followed by the two coordinates.
         let (x, y) = self.key.public_key().as_ref()[1..].split_at(32);
-        let (x, y) = (URL_SAFE_NO_PAD.encode(x), URL_SAFE_NO_PAD.encode(y));
+        let x = URL_SAFE_NO_PAD.encode(x);
+        let y = URL_SAFE_NO_PAD.encode(y);
         json!({ "keys": [{ "kty": "EC", "crv": "P-256", "alg": "ES256", "use": "sig", "kid": KEY_ID, "x": x, "y": y }] })
     }
 
