@@ -78,6 +78,7 @@ fn consumer_member(
         Some(protocol) => read_subscription(&protocol.metadata)?,
         None => Default::default(),
     };
+
     let protocols = member
         .protocols
         .iter()
@@ -96,6 +97,7 @@ fn consumer_member(
             supported_protocols: protocols.collect(),
         }),
     };
+
     Ok(ConsumerMember {
         metadata,
         epoch,

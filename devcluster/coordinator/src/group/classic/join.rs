@@ -253,6 +253,7 @@ impl ClassicGroup {
             return;
         };
         let Waiting::Join(waiter) = member.waiting else { return };
+
         let Err(error) = result else {
             let response = self.static_member_joined(&new_id, waiter, leader_before);
             return self.answer_join(&new_id, response, fx);
@@ -263,6 +264,7 @@ impl ClassicGroup {
             // The record may still be replicated. The client retries and gets another id.
             return;
         }
+
         let old_id = before.id.clone();
         self.rename_static_member(&new_id, &old_id, fx);
         fx.start_session(&self.id, &old_id, before.session_timeout, now.mono);

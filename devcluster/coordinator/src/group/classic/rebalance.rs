@@ -84,6 +84,7 @@ impl ClassicGroup {
     fn complete_join(&mut self, fx: &mut Effects, now: Now) {
         let join = Timer::Join(self.id.clone());
         fx.timers.cancel(&join);
+
         let missing = self
             .members
             .values()
@@ -93,6 +94,7 @@ impl ClassicGroup {
             self.remove(&id);
             fx.end_session(&self.id, &id);
         }
+
         if self.members.is_empty() {
             return self.become_empty(fx, now);
         }
@@ -102,11 +104,13 @@ impl ClassicGroup {
             fx.timers.set(join, now.mono + round);
             return;
         }
+
         self.generation += 1;
         self.protocol = self.select_protocol();
         self.read_subscriptions();
         let unsynced = Unsynced(self.members.keys().cloned().collect());
         self.enter(Phase::CompletingRebalance { unsynced, storing: None }, now.wall_ms);
+
         for id in self.members.keys().cloned().collect::<Vec<_>>() {
             let response = self.joined(&id, false);
             let Some(member) = self.members.get_mut(&id) else { continue };

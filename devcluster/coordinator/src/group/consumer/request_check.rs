@@ -31,6 +31,7 @@ pub(crate) fn check(
     if request.rack_id.as_deref().is_some_and(is_blank) {
         return invalid("rack id is empty");
     }
+
     match request.member_epoch {
         JOIN if request.rebalance_timeout_ms == -1 => {
             return invalid("a member that joins needs a rebalance timeout");
@@ -47,6 +48,7 @@ pub(crate) fn check(
         ..STATIC_MEMBER_LEFT => return invalid("member epoch is below -2"),
         _ => {}
     }
+
     let Some(name) = request.server_assignor.as_deref() else { return Ok(()) };
     if assignors.iter().any(|assignor| assignor.name() == name) {
         return Ok(());

@@ -79,14 +79,12 @@ impl<P: ModernProtocol> Draft<P> {
         let is_joining = epoch == JOIN;
         let check_epoch = |member: ModernMember<P>| {
             let missed_response = epoch < member.epoch && epoch == member.previous_epoch;
-            match is_joining
+            let is_valid = is_joining
                 || epoch == member.epoch
-                || missed_response && may_have_missed_response(&member.assigned)
-            {
-                true => Ok(member),
-                false => Err(fenced(&member, epoch)),
-            }
+                || (missed_response && may_have_missed_response(&member.assigned));
+            if is_valid { Ok(member) } else { Err(fenced(&member, epoch)) }
         };
+
         let known = self.group.member(member_id).map(|member| ModernMember::clone(member));
         let new = || ModernMember::new(Arc::clone(member_id));
         let Some(instance_id) = instance_id else {
@@ -95,6 +93,7 @@ impl<P: ModernProtocol> Draft<P> {
                 known => check_epoch(known?),
             };
         };
+
         match self.group.static_member(instance_id).cloned() {
             None if is_joining => Ok(known.unwrap_or_else(|_| new())),
             None => Err(Refusal::unknown_instance(instance_id)),

@@ -158,18 +158,21 @@ impl GroupShard {
             return VecDeque::new();
         };
         let Some(change) = self.changes.remove(&id) else { return VecDeque::new() };
+
         if !replicated {
             for member in &change.expired {
                 self.fx.start_session(&id, member, RETRY_AFTER, now.mono);
             }
             return change.deferred;
         }
+
         for record in &change.records {
             self.apply(record);
         }
         for record in &change.records {
             self.update_member_timers(&id, record, now);
         }
+
         self.replace_group(&id, change.group);
         if let Some(Group::Classic(group)) = self.groups.get_mut(&id) {
             group.loaded(&mut self.fx, now);

@@ -28,6 +28,7 @@ impl GroupShard {
         {
             return self.join_consumer_group(request, &caller, waiter.token, now);
         }
+
         let joining = Joining::new(request, caller, waiter);
         let leftovers = match self.groups.get_mut(&id) {
             Some(Group::Classic(group)) => return group.join(joining, &mut self.fx, now),
@@ -41,12 +42,14 @@ impl GroupShard {
             Some(group) => group.tombstones(&id),
             None => Vec::new(),
         };
+
         let mut group = ClassicGroup::new(id.clone(), now.wall_ms);
         group.join(joining, &mut self.fx, now);
         if group.is_unused() {
             // The request was rejected, so the existing group stays.
             return;
         }
+
         let mut records = leftovers;
         records.push(group.record_of_new());
         self.groups.insert(id.clone(), Group::Classic(Box::new(group)));

@@ -47,7 +47,9 @@ impl GroupShard {
                 return self.fx.reply(token, GroupResponse::Join(response));
             }
         };
-        let (group, member): (Arc<str>, Arc<str>) = (draft.id.clone(), response.member_id.as_str().into());
+
+        let group: Arc<str> = draft.id.clone();
+        let member: Arc<str> = response.member_id.as_str().into();
         self.fx.timers.cancel(&Timer::Rejoin { group: group.clone(), member: member.clone() });
         let millis = |ms: i32| std::time::Duration::from_millis(u64::try_from(ms).unwrap_or(0));
         self.fx.start_session(&group, &member, millis(request.session_timeout_ms), now.mono);
@@ -68,12 +70,12 @@ impl GroupShard {
             Some(Group::Consumer(group)) => group.clone(),
             _ => return Err(refuse(Refusal::new(ErrorCode::UNKNOWN_MEMBER_ID, "the group does not exist"))),
         };
+
         let is_new = request.member_id.is_empty();
-        let member_id: Arc<str> = match is_new {
-            true => uuid_text(self.fx.uuid()).into(),
-            false => request.member_id.as_str().into(),
-        };
+        let member_id: Arc<str> =
+            if is_new { uuid_text(self.fx.uuid()).into() } else { request.member_id.as_str().into() };
         let instance_id = request.group_instance_id.as_deref();
+
         group.check_room(&member_id, instance_id, self.fx.config.consumer.max_size).map_err(refuse)?;
         if !group.supports(request) {
             let message = "the member has no protocol in common with the classic members of the group";
@@ -83,11 +85,13 @@ impl GroupShard {
             let refusal = Refusal::new(ErrorCode::MEMBER_ID_REQUIRED, "join again with this member id");
             return Err((member_id.to_string(), refusal));
         }
+
         let context = self.group_context(self.consumer_settings(&id), now);
         let mut draft = Draft::new(id, group);
         self.join_as_classic_member(&mut draft, request, &member_id, caller, &context).map_err(refuse)?;
         let member = draft.group.member(&member_id).map_err(refuse)?;
         let protocol = member.classic_protocols().first().map(|protocol| protocol.name.clone());
+
         let response = JoinGroupResponse::default()
             .with_member_id(member_id.to_string().into())
             .with_generation_id(member.epoch)
@@ -109,6 +113,7 @@ impl GroupShard {
         let subscription = first_subscription(request)?;
         let owned = by_id(&subscription.owned, &context.cluster);
         let assignor = draft.group.preferred_assignor().map(str::to_owned);
+
         let holder =
             request.group_instance_id.as_deref().and_then(|id| draft.group.static_member(id)).cloned();
         let member = match &holder {
@@ -125,15 +130,19 @@ impl GroupShard {
                 ConsumerMember::clone(holder)
             }
         };
+
         let before = Before { member, assignor };
         let mut member = before.member.clone();
         update_member(&mut member, request, subscription, caller);
         let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
-        let is_last = holder.is_some_and(|holder| !holder.is_classic());
-        if !(is_last && self.can_downgrade_without(&draft.group, &[])) {
+
+        let replaces_consumer_member = holder.is_some_and(|holder| !holder.is_classic());
+        let downgrades = replaces_consumer_member && self.can_downgrade_without(&draft.group, &[]);
+        if !downgrades {
             draft.update_target(context);
             return draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster);
         }
+
         if !draft.group.is_assignment_outdated() {
             draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster)?;
         }
@@ -155,6 +164,7 @@ impl GroupShard {
             Ok(member) => member.clone(),
             Err(code) => return refuse(code),
         };
+
         let protocol = member.classic_protocols().first();
         let protocol_name = protocol.map_or("", |protocol| &protocol.name);
         if request.protocol_type.as_deref().is_some_and(|sent| sent != CONSUMER)
@@ -166,6 +176,7 @@ impl GroupShard {
             self.expect_rejoin(&id, &member, now);
             return refuse(ErrorCode::REBALANCE_IN_PROGRESS);
         }
+
         self.fx.timers.cancel(&Timer::MemberSync { group: id.clone(), member: member.id.clone() });
         self.fx.start_session(
             &id,
@@ -173,6 +184,7 @@ impl GroupShard {
             member.classic_session_timeout().unwrap_or_default(),
             now.mono,
         );
+
         let version = protocol.and_then(|protocol| read_subscription(&protocol.metadata).ok());
         let version = version.map_or(0, |subscription| subscription.version);
         SyncGroupResponse::default()
