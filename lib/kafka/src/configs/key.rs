@@ -248,9 +248,12 @@ fn iso_part(text: &mut &str, unit: char, seconds: u64) -> Option<Option<Duration
 fn iso_seconds(number: &str) -> Option<Duration> {
     let (whole, decimals) = number.split_once('.').unwrap_or((number, ""));
     let digits = |part: &str| part.len() <= 9 && part.bytes().all(|byte| byte.is_ascii_digit());
+    if !digits(whole) || !digits(decimals) {
+        return None;
+    }
+
     let nanos = format!("{decimals:0<9}").parse().ok()?;
-    let duration = Duration::new(whole.parse().ok()?, nanos);
-    (digits(whole) && digits(decimals)).then_some(duration)
+    Some(Duration::new(whole.parse().ok()?, nanos))
 }
 
 #[cfg(test)]
@@ -268,7 +271,7 @@ mod tests {
         {
             assert!(offset_reset(bad).is_err(), "{bad}");
         }
-        for bad in ["PT1", "PT1S2H", "P1H", "PT1.5H", "PT-1H", "1D"] {
+        for bad in ["PT1", "PT1S2H", "P1H", "PT1.5H", "PT-1H", "1D", "PT18446744073709551615.1000000000S"] {
             assert_eq!(iso_duration(bad), None, "{bad}");
         }
         assert_eq!(iso_duration("P1DT2H3M4.5S"), Some(Duration::from_millis(93_784_500)));

@@ -276,7 +276,7 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
     let limits: BTreeMap<&str, i64> = shorter
         .filter_map(|change| match (&change.target, change.after.as_ref()?.parse::<i64>()) {
             (ConfigTarget::Topic(name), Ok(retention_ms)) => {
-                Some((name.as_str(), (now_ms - retention_ms).max(0)))
+                Some((name.as_str(), now_ms.saturating_sub(retention_ms).max(0)))
             }
             _ => None,
         })
