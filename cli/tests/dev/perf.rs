@@ -111,7 +111,7 @@ fn rules_of_the_context_apply() {
 #[test]
 fn topic_that_the_cluster_refuses_is_not_reported_as_left_over() {
     let user = start("-n 1");
-    user.done(&words("dev fault add --api DeleteTopics --error TOPIC_AUTHORIZATION_FAILED"));
+    user.done(&words("dev fault add --api DeleteTopics --client-id kr --error TOPIC_AUTHORIZATION_FAILED"));
     let (_, refused) = user.fails(&words("perf -n 1 -r 2"));
     assert!(refused.contains("cannot create") && !refused.contains("may remain"), "{refused}");
     assert!(user.fails(&words("perf -n 1")).1.contains("remove it with `kr topic delete kr-perf-"));

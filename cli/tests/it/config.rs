@@ -64,7 +64,11 @@ fn contexts_are_listed_chosen_and_used() {
           "leader_bytes": null,
           "replica_bytes": null,
           "overrides": null,
-          "reassigning": 0
+          "reassigning": 0,
+          "last_write_ms": null,
+          "written": null,
+          "groups": null,
+          "groups_complete": null
         }
       ],
       "errors": []

@@ -83,7 +83,11 @@ fn list_shows_health_and_hides_internal_topics() {
           "leader_bytes": null,
           "replica_bytes": null,
           "overrides": null,
-          "reassigning": 0
+          "reassigning": 0,
+          "last_write_ms": null,
+          "written": null,
+          "groups": null,
+          "groups_complete": null
         }
       ],
       "errors": []
