@@ -25,14 +25,14 @@ impl ClusterCopy {
 
         let mut undeleted = UndeletedValues::new();
         for partition in &partitions {
-            match compared.get(partition) {
-                Some(found) => {
-                    drop(undeleted.insert(self.target_of(partition), found.comparison.undeleted.clone()))
-                }
-                None => drop(self.unchecked_for_tombstones.insert(partition.topic.clone())),
+            if let Some(found) = compared.get(partition) {
+                undeleted.insert(self.target_of(partition), found.comparison.undeleted.clone());
+            } else {
+                self.unchecked_for_tombstones.insert(partition.topic.clone());
             }
         }
 
+        // The comparison has only the offsets of these values, so the records are read from the target.
         let consumer = consumer_of(&self.client, &ranges_of(&undeleted), IsolationLevel::ReadCommitted);
         let mut missed = read_missed(Input::Cluster(Box::new(consumer)), &undeleted).await?;
         for partition in partitions {

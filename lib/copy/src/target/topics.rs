@@ -113,7 +113,8 @@ fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
 }
 
 impl ClusterCopy {
-    /// Finds the existing targets, and lets the cluster validate the others.
+    /// Finds the existing targets, and lets the cluster validate the others. Drops the topics whose target cannot be
+    /// described or written to.
     pub(super) async fn plan_topics(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         self.add_target_topics()?;
         let sources = self.sources_by_target();
@@ -147,9 +148,11 @@ impl ClusterCopy {
         if !existing.is_empty() {
             self.plan_existing(&existing, configs?.into_iter().collect(), observer);
         }
+
         for failure in failures(denied) {
-            if let Some(source) =
-                sources.get(&failure.target).filter(|source| self.topics.contains_key(*source))
+            // A topic that was dropped above already has its failure.
+            if let Some(source) = sources.get(&failure.target)
+                && self.topics.contains_key(source)
             {
                 self.drop_topic(source, failure);
             }
@@ -236,10 +239,13 @@ impl ClusterCopy {
         let by_target = self.sources_by_target();
         let mut warnings = Vec::new();
         let brokers = i16::try_from(self.client.view().brokers().count()).unwrap_or(i16::MAX);
+
+        // Each topic that is changed below returns to `sources`, and is validated again in the next round.
         while !sources.is_empty() {
-            let new: Vec<NewTopic> =
+            let new_topics: Vec<NewTopic> =
                 sources.drain(..).filter_map(|name| self.topics.get(&name)?.new.clone()).collect();
-            for (name, result) in self.client.create_topics(&new, true).await? {
+            let validate_only = true;
+            for (name, result) in self.client.create_topics(&new_topics, validate_only).await? {
                 let Some(source) = by_target.get(&name) else { continue };
                 let wanted = self.wanted_configs(source);
                 let Some(TargetTopic { new: Some(new), configs, .. }) = self.topics.get_mut(source) else {
@@ -294,6 +300,8 @@ impl ClusterCopy {
         Ok(())
     }
 
+    /// Stores the descriptions of the targets that exist, each given with the name of its source. Drops internal topics, and
+    /// those with too few partitions to append to. Warns about targets with more partitions than their source.
     fn plan_existing(
         &mut self,
         existing: &[(String, Topic)],

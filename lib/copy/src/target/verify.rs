@@ -102,6 +102,7 @@ impl ClusterCopy {
     }
 
     /// Reads the committed records of the targets of source partitions. The keys of the result are source partitions too.
+    /// Also stores the log bounds of the targets, and notes a failure for each one that cannot be read.
     async fn read_targets(
         &mut self,
         partitions: Vec<TopicPartition>,
@@ -115,6 +116,7 @@ impl ClusterCopy {
         let ranges = sources.iter().map(|(target, source)| (target.clone(), logs[source].clone())).collect();
         self.logs.extend(logs);
 
+        // Tells the records that are copies from those that other clients wrote.
         let is_own = |target: &TopicPartition, producer: Option<ProducerId>, offset| {
             let source = &sources[target];
             self.is_own_producer(source, producer)

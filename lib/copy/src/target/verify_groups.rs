@@ -147,7 +147,8 @@ fn has_had_members(group: &GroupDescription) -> bool {
 }
 
 impl ClusterCopy {
-    /// Reads the offsets of the selected groups.
+    /// Pairs the committed offsets of the selected groups in the source with those in the target, by source partition.
+    /// Notes a failure for each group of the source that cannot be read in the target.
     pub(super) async fn read_group_offsets(&mut self) -> Result<GroupOffsets, OpsError> {
         let mut types = self.list_target_groups().await?;
         let mut found = GroupOffsets::new();

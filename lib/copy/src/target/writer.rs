@@ -65,25 +65,29 @@ impl PartitionWriter {
         }
     }
 
-    /// Notes the result of the first records, and returns their size. `appends` allows other clients to write too.
+    /// Notes the result of the oldest records in flight, and returns their size in bytes. Sets the writer's failure if they
+    /// were not written at the expected offset. `appends` allows other clients to write too.
     fn settle(
         &mut self,
         BatchResult { count, result, .. }: &BatchResult,
         progress: &mut ProgressFile,
         appends: bool,
     ) -> usize {
-        let (records, size) = self.batches.pop_front().expect("each result has its batch");
+        let (batch_records, batch_bytes) = self.batches.pop_front().expect("each result has its batch");
         let runs = take_first(&mut self.runs, *count);
-        let bytes = size * count / records;
-        if *count < records {
-            self.batches.push_front((records - count, size - bytes));
+        let bytes = batch_bytes * count / batch_records;
+        // A result may cover only the start of a batch.
+        if *count < batch_records {
+            self.batches.push_front((batch_records - count, batch_bytes - bytes));
         }
 
         let partition = self.target.partition.0;
         let expected = progress.state.partitions[&partition].target_end;
-        let failure = match result.as_ref().map(|offset| offset.map_or(expected, |offset| offset.0)) {
+        let failure = match result {
             Err(error) => Some(not_written(&self.target, runs[0].0, error)),
-            Ok(target) => {
+            Ok(offset) => {
+                // The broker may no longer know the offset of a duplicate.
+                let target = offset.map_or(expected, |offset| offset.0);
                 progress.record(Entry::Written { partition, runs, target });
                 if target < expected {
                     Some(lost_records(&self.target))
@@ -111,13 +115,14 @@ async fn read_next(mut reader: Reader<'_>, stopped: Vec<TopicPartition>) -> (Rea
 }
 
 impl ClusterCopy {
-    /// Copies the records. Fails only if no partition can continue.
+    /// Copies the records. A partition whose sequence or producer id is rejected resumes from the end of its target, up to
+    /// [`CONFLICTS_MAX`] times. Fails only if no partition can continue.
     pub(super) async fn write_records(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         for round in 0..=CONFLICTS_MAX {
             let mut conflicts = BTreeMap::new();
             for (partition, failure) in self.write_round(observer).await? {
                 let may_retry = round < CONFLICTS_MAX;
-                let is_unknown = match failure.code.map(ErrorCode) {
+                let is_producer_unknown = match failure.code.map(ErrorCode) {
                     Some(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) if may_retry => false,
                     Some(
                         ErrorCode::UNKNOWN_PRODUCER_ID
@@ -129,8 +134,8 @@ impl ClusterCopy {
                         continue;
                     }
                 };
-                let rejected = self.progress(&partition).map(|known| known.sequence);
-                conflicts.insert(partition, (is_unknown, rejected));
+                let rejected_sequence = self.progress(&partition).map(|known| known.sequence);
+                conflicts.insert(partition, (is_producer_unknown, rejected_sequence));
             }
             if conflicts.is_empty() {
                 break;
@@ -138,16 +143,18 @@ impl ClusterCopy {
 
             tokio::time::sleep(CONFLICT_PAUSE * (round + 1)).await;
             self.resume(conflicts.keys().cloned().collect(), observer).await?;
-            for (partition, (is_unknown, rejected)) in conflicts {
-                if self.progress(&partition).map(|known| known.sequence) == rejected {
-                    self.replace_unknown_producer(&partition, is_unknown).await?;
+            for (partition, (is_producer_unknown, rejected_sequence)) in conflicts {
+                // If resuming found no other sequence, the broker may have forgotten the producer id.
+                if self.progress(&partition).map(|known| known.sequence) == rejected_sequence {
+                    self.replace_unknown_producer(&partition, is_producer_unknown).await?;
                 }
             }
         }
         Ok(())
     }
 
-    /// Notes where the partitions of new topics start, and returns the writers of those that have records to copy.
+    /// Notes where the partitions of new topics start, and returns the writers of those that have records to copy. Saves the
+    /// first sequence of each writer in the progress file before anything is sent.
     fn start_writers(
         &mut self,
         ranges: &Ranges,
@@ -163,9 +170,8 @@ impl ClusterCopy {
             }
             let Some(known) = self.progress(partition) else { continue };
 
-            let start = known
-                .sequence
-                .unwrap_or(self.topics[&*partition.topic].progress.mark.sequence_at(known.target_end));
+            let mark = &self.topics[&*partition.topic].progress.mark;
+            let start = known.sequence.unwrap_or(mark.sequence_at(known.target_end));
             self.record(partition, Entry::producer(index, start));
             self.record_leader_epoch(partition);
             let writer = PartitionWriter {
@@ -199,12 +205,14 @@ impl ClusterCopy {
         let producer = Producer::new(&self.client, options);
         let (sender, mut results) = mpsc::unbounded_channel::<BatchResult>();
         let mut reading = Some(Box::pin(read_next(self.source.read(ranges, Purpose::Produce)?, Vec::new())));
+        // Partitions that the target has stopped, and that the reader skips from its next step on.
         let mut stopped = Vec::new();
-        let mut buffered = 0;
+        let mut buffered_bytes = 0;
 
-        while reading.is_some() || buffered > 0 {
-            let has_room = reading.is_some() && buffered < BUFFER_BYTES;
+        while reading.is_some() || buffered_bytes > 0 {
+            let has_room = reading.is_some() && buffered_bytes < BUFFER_BYTES;
             let read = async { reading.as_mut().expect("the branch is enabled").await };
+            // Results come first, because they free the buffer.
             let (result, read) = tokio::select! {
                 biased;
                 result = results.recv() => (result, None),
@@ -218,7 +226,7 @@ impl ClusterCopy {
             {
                 let bytes = writer.settle(&result, &mut topic.progress, self.options.appends);
                 topic.with_progress(ProgressFile::flush)?;
-                buffered -= bytes;
+                buffered_bytes -= bytes;
                 if result.result.is_ok() {
                     self.tally.count(source, (result.count, bytes));
                 }
@@ -228,16 +236,18 @@ impl ClusterCopy {
             }
 
             let Some((reader, step)) = read else { continue };
+            // A reader that returns no step has finished.
             reading = step.is_some().then(|| Box::pin(read_next(reader, std::mem::take(&mut stopped))));
             if let Some(piece) = step.and_then(|step| self.tally.note(step, observer))
                 && let Some(writer) =
                     writers.get_mut(&piece.partition).filter(|writer| writer.failure.is_none())
                 && let Some(topic) = self.topics.get_mut(&*piece.partition.topic)
             {
+                // The records are noted before they are sent, in case this run is killed.
                 writer.queue(&piece, &mut topic.progress);
                 topic.with_progress(ProgressFile::flush)?;
                 for batch in piece.batches {
-                    buffered += batch.bytes.len();
+                    buffered_bytes += batch.bytes.len();
                     let encoded = EncodedBatch {
                         partition: writer.target.clone(),
                         bytes: batch.bytes,
@@ -250,6 +260,7 @@ impl ClusterCopy {
                 tokio::task::yield_now().await;
             }
         }
+
         Ok(writers.into_iter().filter_map(|(source, writer)| Some((source, writer.failure?))).collect())
     }
 }
