@@ -131,16 +131,16 @@ impl Facts {
 
     /// Returns the facts about the nodes and these topics, without groups.
     pub fn with_topics(&self, topics: Vec<Topic>) -> Self {
-        let has = |name: &TopicPartition| {
+        let is_selected = |name: &TopicPartition| {
             topics.iter().any(|topic| *topic.name == *name.topic && topic.partition(name.partition).is_some())
         };
         let configs =
             |topic: &Topic| Some((topic.name.clone(), self.topic_configs.get(&topic.name)?.clone()));
         let mut history = self.history.clone();
-        history.unclean_elections.retain(has);
+        history.unclean_elections.retain(is_selected);
         let mut under_way = self.under_way.clone();
         if let Some(moving) = &mut under_way {
-            moving.retain(|name, _| has(name));
+            moving.retain(|name, _| is_selected(name));
         }
 
         Self {
@@ -161,7 +161,7 @@ impl Facts {
             transactions: self
                 .transactions
                 .iter()
-                .filter(|found| has(&found.topic_partition))
+                .filter(|found| is_selected(&found.topic_partition))
                 .cloned()
                 .collect(),
             connect: Arc::default(),

@@ -56,7 +56,7 @@ pub(crate) struct JudgedPartition<'a> {
 }
 
 impl JudgedPartition<'_> {
-    /// Adds the partition to the effects of a cause, unless it is among them.
+    /// Adds the partition to the effects of a cause, unless it is among them. The cause becomes an error if it stops writes.
     pub fn count_for(&self, cause: &mut Cause, facts: &Facts) {
         if !cause.scope.add(&self.name) {
             return;
@@ -84,10 +84,12 @@ impl JudgedPartition<'_> {
             effects.under_min_isr += usize::from(replication.is_under_min(self.min_isr) == Some(true));
             effects.under_replicated += usize::from(replication.is_under_replicated());
         }
+
         let moving = facts.under_way.as_ref().and_then(|all| all.get(&self.name));
         let awaited = moving.map(|moving| moving.awaited(facts.profile)).unwrap_or_default();
-        effects.stalled_reassignments +=
-            usize::from(awaited.iter().any(|id| nodes.contains(id) && !replication.isr.contains(id)));
+        let stalls_reassignment =
+            awaited.iter().any(|id| nodes.contains(id) && !replication.isr.contains(id));
+        effects.stalled_reassignments += usize::from(stalls_reassignment);
 
         if effects.stops_writes() {
             cause.severity = Severity::Error;

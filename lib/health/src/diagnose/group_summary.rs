@@ -67,16 +67,17 @@ impl GroupEvidence {
         let ranked = self.ranked(findings);
         let &(kind, finding) = ranked.first()?;
 
+        // A slow group lags even in the partitions in which it makes progress.
         let is_affected = |partition: &&TopicPartition| {
             seen.lag(partition) != Some(0) && (kind == CauseKind::SlowGroup || !self.has_moved(partition))
         };
         let stalled: Vec<&TopicPartition> = self.read_partitions().filter(is_affected).collect();
-        let mut starts: Vec<Since> =
+        let mut wait_starts: Vec<Since> =
             stalled.iter().filter_map(|partition| seen.unread_since(partition)).collect();
         if finding.id == FindingId::NotReady {
-            starts.push(seen.times.state);
+            wait_starts.push(seen.times.state);
         }
-        let oldest = Since::earliest(starts);
+        let oldest = Since::earliest(wait_starts);
 
         let lines = ranked.iter().flat_map(|(_, finding)| finding.evidence.iter().take(EVIDENCE_PER_FINDING));
         let mut evidence: Vec<String> = Vec::new();

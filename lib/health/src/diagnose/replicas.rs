@@ -66,6 +66,7 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
                     is_explained = true;
                 } else if let Some(link) = link {
                     if is_missing {
+                        // Its cause is found at the end, when all links can be compared.
                         links.lagging.entry(link).or_default().push(judged.clone());
                         is_explained = true;
                     } else if link.leader != id && partition.isr.contains(&id) {

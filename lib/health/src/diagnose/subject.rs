@@ -16,14 +16,16 @@ pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Caus
     }
 
     // Only the whole cluster tells a slow link from a slow broker, so the object alone decides no cause.
-    let alone = diagnose(&facts_of(subject, facts));
+    let subject_causes = diagnose(&facts_of(subject, facts));
     let restrict = |cause: &Cause| {
         if cause.kind.family() == Family::Connector {
             return cause.clone();
         }
-        let same_kind = || alone.iter().filter(|own| own.kind == cause.kind);
+
+        // `own` is the same cause as the diagnosis of the object alone finds it.
+        let same_kind = || subject_causes.iter().filter(|own| own.kind == cause.kind);
         let own = same_kind().find(|own| own.target == cause.target).or_else(|| {
-            // The target of a hanging transaction is the first of all.
+            // A hanging transaction is named after the first one found, so its target may differ in the two diagnoses.
             same_kind().find(|own| own.scope.nodes.is_empty() && !own.kind.is_of_group())
         });
         match own {

@@ -46,22 +46,26 @@ impl Churn {
         let before = previous.member_ids();
         let after = now.member_ids();
         if before == after {
-            if previous.is_settled()
-                && (is_rebalancing(&now.group.state) || previous.group.epoch != now.group.epoch)
-            {
+            let has_rebalanced = previous.is_settled()
+                && (is_rebalancing(&now.group.state) || previous.group.epoch != now.group.epoch);
+            if has_rebalanced {
                 churn.repeats = if churn.has_changed(FAST_MS, now.at_ms) { churn.repeats + 1 } else { 1 };
                 churn.changed_ms = Some(now.at_ms);
             }
             return churn;
         }
 
+        // A batch job is no loop: all its members leave, and they have done their work.
         let has_worked = churn.has_committed || now.total().exact() == Some(0);
-        if !before.is_empty() && before.is_disjoint(&after) && has_worked {
+        let have_all_left = !before.is_empty() && before.is_disjoint(&after);
+        if have_all_left && has_worked {
             return Self::default();
         }
 
         for member in previous.group.members.iter().filter(|member| !after.contains(member.id.as_str())) {
-            if churn.joined.remove(&member.id).unwrap_or(0) == churn.rounds {
+            // A round ends when a member leaves that joined during it. Members that were there from the start belong to round 0.
+            let joined_in_round = churn.joined.remove(&member.id).unwrap_or(0);
+            if joined_in_round == churn.rounds {
                 churn.rounds += 1;
                 churn.period_ms = now.at_ms - churn.round_ms;
                 churn.round_ms = now.at_ms;

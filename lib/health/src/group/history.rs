@@ -90,11 +90,14 @@ impl GroupHistory {
     pub fn add(&mut self, mut seen: GroupObservation) -> GroupEvidence {
         let packed = Arc::new(PackedObservation::of(&seen, self.latest.as_deref()));
         let step_ms = self.step_ms(&seen.group);
+
+        // The times of the partitions are stored packed, so they are taken out while the others are cloned.
         let partitions = std::mem::take(&mut seen.times.partitions);
         self.times = seen.times.clone();
         self.partition_times = Some(PackedList::of(partitions.values()));
         seen.times.partitions = partitions;
 
+        // A checkpoint is due when it is old enough to be compared with this observation.
         let is_due = |checkpoint: &Arc<PackedObservation>| packed.at_ms - checkpoint.at_ms >= step_ms;
         let mut due =
             self.checkpoints.iter().rev().filter(|checkpoint| is_due(checkpoint)).map(|due| due.unpack());
@@ -102,6 +105,7 @@ impl GroupHistory {
             (Some(first), earlier) if earlier.is_some() || !needs_third_observation(&first, &seen) => {
                 GroupEvidence { earlier, ..GroupEvidence::of(first, seen) }
             }
+            // Without enough checkpoints, the observation is compared with itself.
             _ => GroupEvidence { is_provisional: seen.may_change(), ..GroupEvidence::of(seen.clone(), seen) },
         };
 

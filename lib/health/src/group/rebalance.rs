@@ -91,8 +91,9 @@ fn suspicions(seen: &GroupObservation) -> Vec<String> {
             times.has_timestamp().then_some((partition, since.at_ms))
         })
     };
-    let times = || unread().map(|(_, at_ms)| at_ms);
-    let Some((first_ms, last_ms)) = times().min().zip(times().max()) else { return Vec::new() };
+    let unread_ms = || unread().map(|(_, at_ms)| at_ms);
+    let Some((first_ms, last_ms)) = unread_ms().min().zip(unread_ms().max()) else { return Vec::new() };
+    // Partitions that stopped at about the same time point to no member.
     if last_ms - first_ms <= 2 * STOPPED_WITHIN_MS {
         return Vec::new();
     }
@@ -142,6 +143,7 @@ pub(crate) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
         }
     };
     let blockers = if stuck.is_some() { blockers(&case.second) } else { Vec::new() };
+    // Without evidence, there was no rebalance, and `problem` returns `None`.
     Some(problem(FindingId::Rebalancing, what, evidence, advice)?.blaming(blockers))
 }
 

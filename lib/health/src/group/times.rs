@@ -125,22 +125,27 @@ pub struct GroupTimes {
 impl GroupTimes {
     /// Derives the times of an observation from those of the previous one.
     pub(crate) fn of(now: &GroupObservation, previous: Option<&GroupObservation>) -> Self {
+        // Start of everything that is new in this observation. In the first one, it may be older.
         let start = Since { at_ms: now.at_ms, is_exact: previous.is_some() };
         let in_same_state = previous.filter(|previous| is_same_state(previous, now));
         let assigned = now.assigned();
         let members = now.member_ids();
 
-        let partition = |(partition, position): (&TopicPartition, &Position)| {
+        let partition_times = |(partition, position): (&TopicPartition, &Position)| {
             let before = previous.and_then(|previous| previous.times.partitions.get(partition));
-            let had = before.map_or(&[][..], |before| &before.owners);
+            let owners_before = before.map_or(&[][..], |before| &before.owners);
             let owner = |member: &str| PartitionOwner {
                 member: member.to_owned(),
-                since: had.iter().find(|owner| owner.member == member).map_or(start, |owner| owner.since),
+                since: owners_before
+                    .iter()
+                    .find(|owner| owner.member == member)
+                    .map_or(start, |owner| owner.since),
                 is_former: false,
             };
             let owners = match assigned.get(partition) {
                 Some(members) => members.iter().map(|member| owner(&member.id)).collect(),
-                None if is_rebalancing(&now.group.state) => had
+                // Kafka may report no owner during a rebalance, so the former ones are kept while they are members.
+                None if is_rebalancing(&now.group.state) => owners_before
                     .iter()
                     .filter(|owner| members.contains(owner.member.as_str()))
                     .map(|owner| PartitionOwner { is_former: true, ..owner.clone() })
@@ -159,7 +164,7 @@ impl GroupTimes {
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
             written_ms: previous.and_then(|previous| written_ms(previous, now)),
             lost_ms: previous.and_then(lost_ms),
-            partitions: now.positions.iter().map(partition).collect(),
+            partitions: now.positions.iter().map(partition_times).collect(),
         }
     }
 }
@@ -197,13 +202,14 @@ struct Earlier<'a> {
     times: &'a PartitionTimes,
 }
 
-/// Returns the times of the last commit and of the oldest unread record.
+/// Returns the times of the last commit and of the oldest unread record. Keeps the `earlier` result of reading that record
+/// while it is valid.
 fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> PartitionTimes {
     let has_lag = position.lag() > Some(0);
-    let before = |at_ms| Since { at_ms, is_exact: false };
+    let now_or_earlier = Since { at_ms, is_exact: false };
     let mut times = PartitionTimes {
-        committed: before(at_ms),
-        unread: has_lag.then_some(before(at_ms)),
+        committed: now_or_earlier,
+        unread: has_lag.then_some(now_or_earlier),
         ..PartitionTimes::default()
     };
     let Some(earlier) = earlier else { return times };
@@ -223,6 +229,7 @@ fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> Pa
         times.unread = written(at_ms, position, earlier).or(times.unread);
     }
 
+    // The transaction of the record has ended since it was read.
     let may_be_aborted = |record: &RecordTime| {
         let was_open = earlier.position.log.stable_end.is_some_and(|stable| stable <= record.offset);
         was_open && Some(record.offset) < position.log.stable_end

@@ -245,6 +245,7 @@ impl PartitionEvidence {
                 add(Confidence::Likely, None, finding);
             }
             State::Leaderless => {
+                // The finding without a broker is the one about the missing leader.
                 for finding in self.findings().iter().filter(|finding| finding.broker.is_none()) {
                     add(Confidence::Likely, None, finding.next());
                     if let Some(advice) = finding.last_resort(&self.name) {

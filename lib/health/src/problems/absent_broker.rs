@@ -44,11 +44,14 @@ fn cause_in(id: NodeId, kind: CauseKind, state: &str) -> Cause {
     cause
 }
 
+/// Returns the cause for a broker that is out of service. Its kind follows from the `state` that the cluster reports and
+/// from the connection attempt to its process.
 pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     let name = format!("broker {id}");
     let process = facts.nodes.processes.get(&id);
     // Until the controller fences a broker, only the quorum can confirm that other nodes miss it too.
-    let is_missed = facts.is_quorum_lost() || facts.margin().is_some_and(|margin| margin.lost.contains(&id));
+    let is_missed_by_quorum =
+        facts.is_quorum_lost() || facts.margin().is_some_and(|margin| margin.lost.contains(&id));
     // A broker that is not fenced still sends heartbeats, or has only just stopped.
     let is_only_late = matches!(state, BrokerState::Silent(_)) && process == Some(&Process::Frozen);
 
@@ -63,7 +66,7 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
         }
         _ if is_only_late => (CauseKind::BrokerFrozen, "is frozen or very slow"),
         (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
-        (BrokerState::Silent(_), _) if !is_missed || process != Some(&Process::Down) => {
+        (BrokerState::Silent(_), _) if !is_missed_by_quorum || process != Some(&Process::Down) => {
             (CauseKind::BrokerUnreachable, "does not answer")
         }
         (_, Some(Process::Down)) => (CauseKind::BrokerDown, "is down"),
@@ -84,12 +87,12 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     }
 
     let address = facts.brokers.iter().find(|broker| broker.id == id).map(|broker| &broker.address);
-    let seen = address.zip(process).map(|(address, process)| match process {
+    let probe_evidence = address.zip(process).map(|(address, process)| match process {
         Process::Running | Process::Frozen => process.conclusion().to_owned(),
         _ => format!("{address} {}", process.observation()),
     });
     let next = process.and_then(|process| process.next(&name)).unwrap_or_else(|| finding.next());
-    let cause = cause.because(seen).then(format!("{next}, then `kr wait --for isr-full`"));
+    let cause = cause.because(probe_evidence).then(format!("{next}, then `kr wait --for isr-full`"));
     if is_only_late { cause.then(ALLOW_MORE_TIME) } else { cause }
 }
 

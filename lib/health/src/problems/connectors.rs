@@ -57,6 +57,7 @@ pub(crate) fn find(facts: &Facts) -> Vec<Cause> {
     facts.connect.connectors.iter().filter_map(|connector| cause_of(facts, connector)).collect()
 }
 
+/// Returns the cause for a connector that has failed, lacks a worker, or is paused or stopped while its group has a problem.
 fn cause_of(facts: &Facts, connector: &Summary) -> Option<Cause> {
     // The groups and topics of another cluster may have the same names.
     let other_cluster = facts.connect.other_cluster.as_ref();

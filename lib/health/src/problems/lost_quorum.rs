@@ -25,6 +25,7 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     Some(cause.on(margin.lost).error())
 }
 
+/// Returns the cause for a quorum without a known leader. Its advice depends on whether a majority of the voters runs.
 fn without_leader(facts: &Facts) -> Cause {
     let probes = &facts.nodes.voters;
     let down = silent_voters(facts);

@@ -14,13 +14,15 @@ use crate::symptoms::quorum::replaced_disks;
 pub(super) const DISK_LOST: Problem = Problem::of_cluster(90, &[CheckId::VoterDiskLost]);
 pub(super) const DOWN: Problem = Problem::of_cluster(100, &[]);
 
-/// Adds the voters that do not follow the leader, unless their node already has a cause.
+/// Adds a cause for each voter that does not follow the leader, or extends the outage of its node. Sets the severity of
+/// that cause: an error if the quorum tolerates no further failure, and only information during a restart.
 pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     let Some(margin) = facts.margin() else { return };
     for &id in &margin.lost {
         let has_new_disk = replaced_disks(facts).any(|(other, _)| other == id);
         let outage =
             causes.iter().position(|cause| cause.kind.is_outage() && cause.scope.nodes.contains(&id));
+        // A replaced disk gets a cause of its own, even during an outage of the node.
         let index = match outage {
             Some(index) if !has_new_disk => index,
             _ => {

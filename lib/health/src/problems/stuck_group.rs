@@ -86,6 +86,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         };
         (Some(format!("it leaves {}{more} behind", first.partition)), advice_for(case, first))
     } else {
+        // A quota that is only possible comes second, after the first stalled partition.
         evidence.splice(1..1, possible_quota(case, &owners));
         let possible = if case.second.times.churn.is_recent(case.second.at_ms) {
             "its members leave before they commit, as when they crash or exceed max.poll.interval.ms"

@@ -11,6 +11,7 @@ use crate::kind::CauseKind;
 
 pub(super) const PROBLEM: Problem = Problem::of_cluster(190, &[]);
 
+/// Returns one cause for all recent unclean elections. Its evidence and advice are about the newest.
 pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     let partitions = &facts.history.unclean_elections;
     let title = match &partitions[..] {
