@@ -43,6 +43,8 @@ pub(crate) fn combined(service: Service, failures: Vec<Error>) -> Error {
     failures.into_iter().reduce(join).unwrap_or_else(no_server)
 }
 
+/// Converts a failure of the connection or of HTTP to an error with advice. The error tells whether the server may have
+/// carried out the request.
 pub(crate) fn without_response(service: Service, url: &ServiceUrl, error: HttpError) -> Error {
     let server = format!("the {} {url}", service.name());
     let noun = service.noun();
@@ -105,6 +107,7 @@ fn explain_tls(service: Service, error: &SecurityError) -> (ErrorKind, Option<St
     }
 }
 
+/// Converts an unsuccessful response to an error with advice. A special meaning in the API takes precedence over the status.
 pub(crate) fn rejection(api: &Api, url: &ServiceUrl, login: &Login, response: &Response<Bytes>) -> Error {
     let service = api.service;
     let status = response.status();

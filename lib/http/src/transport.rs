@@ -189,13 +189,16 @@ impl Transport {
         })
     }
 
+    /// Sends a call that the guard admits to one server after another, and returns the first final answer with the URL of its
+    /// server. That server is asked first the next time. After temporary failures, a call that may be retried gets further
+    /// rounds within the time limit.
     async fn send(&self, call: &Call, limit: TimeLimit) -> Result<(&ServiceUrl, Bytes), Error> {
         if let Some(operation) = (self.api.operation)(call) {
             let admitted = self.options.guard.check(operation);
             admitted.map_err(|refusal| Error::new(ErrorKind::Refused, refusal.to_string()))?;
         }
 
-        let (count, first) = match call.server {
+        let (server_count, first) = match call.server {
             Some(index) => (1, index),
             None => (self.servers.len(), self.preferred.load(Ordering::Relaxed)),
         };
@@ -204,17 +207,17 @@ impl Transport {
         let mut waited = vec![Duration::ZERO; self.servers.len()];
         loop {
             let mut failures = Vec::new();
-            for turn in 0..count {
+            for turn in 0..server_count {
                 let index = (first + turn) % self.servers.len();
                 // A server that hangs must leave time for the others. The last one may use all of it.
-                let wait = match u32::try_from(count - turn).unwrap_or(u32::MAX) {
+                let wait = match u32::try_from(server_count - turn).unwrap_or(u32::MAX) {
                     1 => limit.left(),
-                    waiting => (limit.left() / waiting).min(self.options.request_timeout),
+                    servers_left => (limit.left() / servers_left).min(self.options.request_timeout),
                 };
                 let server = &self.servers[index];
                 let outcome = timeout(wait, self.attempt(server, call)).await.unwrap_or_else(|_| {
                     waited[index] += wait;
-                    let after = if count == 1 { limit.total } else { waited[index] };
+                    let after = if server_count == 1 { limit.total } else { waited[index] };
                     Err(timed_out(self.api.service, &server.url, after))
                 });
 
@@ -236,6 +239,7 @@ impl Transport {
             may_have_been_done |= failures.iter().any(|error| error.may_have_been_done);
             let is_busy = failures.iter().any(|error| error.kind == ErrorKind::Busy);
             let may_retry = call.is_retried && failures.iter().any(Error::is_temporary);
+            // A busy server gets further rounds after the usual pauses are used up.
             match pauses.next().or(is_busy.then_some(BUSY_PAUSE)) {
                 Some(pause) if may_retry && limit.left() > 2 * pause => sleep(pause).await,
                 _ => return Err(Error { may_have_been_done, ..combined(self.api.service, failures) }),
@@ -323,6 +327,7 @@ impl Transport {
         connection.send(request, tls, self.api.response_max_bytes).await.map(keep).map_err(failed)
     }
 
+    /// Builds the HTTP request of a call to one server. With `credentials`, it gets an Authorization header.
     async fn request(
         &self,
         url: &ServiceUrl,
