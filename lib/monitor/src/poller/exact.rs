@@ -19,7 +19,8 @@ use crate::snapshot::{
 };
 
 impl Poller {
-    /// Processes a message about the metadata log.
+    /// Reports a message about the metadata log, and switches between the log and polls as the source of the state. Returns
+    /// false if the receiver of the updates was dropped.
     pub(super) async fn handle_log_message(&mut self, news: LogMessage) -> bool {
         match news {
             LogMessage::Events(events) => {
@@ -29,7 +30,8 @@ impl Poller {
             LogMessage::Past(past) => self.sender.send(ClusterUpdate::Past(past)).await.is_ok(),
             LogMessage::Caught { topics, rest } => {
                 if self.is_exact {
-                    // The log was restarted from a snapshot, so some records may have been skipped.
+                    // The log was restarted from a snapshot, so some records may have been skipped. Switching off and on discards
+                    // the known configs.
                     self.configs.follow(false);
                     self.configs.follow(true);
                     self.polls.ask_now(PollTask::Configs);

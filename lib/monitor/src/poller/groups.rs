@@ -188,13 +188,14 @@ pub(super) struct GroupPoll {
 }
 
 impl GroupRequest {
-    /// Observes and judges the groups.
+    /// Observes and judges the groups. Returns their updated histories, a summary of each, and reports of those that get details.
     pub(super) async fn send(self, client: &Client) -> Result<GroupPoll, Error> {
         let Self { mut histories, skipped: mut undescribed, silent, hidden, detailed_up_to } = self;
         let names: Vec<String> = histories.keys().map(ToString::to_string).collect();
         let groups = kr_collect::group_positions(client, &names, &silent).await?;
         let now = system_time();
 
+        let are_displayed = detailed_up_to == Some(usize::MAX);
         let mut reports = Vec::new();
         let mut observations = Vec::new();
         for (id, found) in groups {
@@ -203,7 +204,8 @@ impl GroupRequest {
                     let history = histories.entry(id.into()).or_default();
                     observations.push(history.observe(now.0, group, positions));
                 }
-                Ok((group, Err(error))) if detailed_up_to == Some(usize::MAX) => {
+                // A displayed group is shown even without its offsets.
+                Ok((group, Err(error))) if are_displayed => {
                     reports.push((convert::group_detail(group, Err(convert::gap(&error))), None));
                 }
                 Ok((_, Err(error))) | Err(error) => undescribed.push((id.into(), convert::gap(&error))),
@@ -218,11 +220,11 @@ impl GroupRequest {
         )
         .await;
 
-        let judge = |seen: GroupObservation| {
+        let add_to_history = |seen: GroupObservation| {
             let evidence = histories.entry(seen.group.id.as_str().into()).or_default().add(seen);
             GroupEvidence { hidden: hidden.as_deref().map(str::to_owned), ..evidence }
         };
-        let mut cases: Vec<GroupEvidence> = observations.into_iter().map(judge).collect();
+        let mut cases: Vec<GroupEvidence> = observations.into_iter().map(add_to_history).collect();
         kr_collect::add_group_facts(client, &mut cases).await;
 
         let summaries = cases.iter().map(|case| Arc::new(case.summary())).collect();
@@ -238,10 +240,10 @@ pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
     let findings = case.findings();
     let seen = &case.second;
 
-    let indexes: BTreeMap<&str, usize> =
+    let member_indexes: BTreeMap<&str, usize> =
         seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect();
     let owner = |owner: &PartitionOwner| {
-        let member = *indexes.get(owner.member.as_str())?;
+        let member = *member_indexes.get(owner.member.as_str())?;
         Some(ReportedOwner { member, since: owner.since, is_former: owner.is_former })
     };
 

@@ -48,7 +48,7 @@ impl Hedge {
         F: Future<Output = Result<T, Error>>,
     {
         // Only the request that succeeds is measured, so that a frozen broker does not raise the estimate.
-        let measured = |index: usize| {
+        let ask_nth = |index: usize| {
             let request = ask(healthy.get(index).map_or(Route::Any, |id| Route::Broker(*id)));
             async move {
                 let began = Instant::now();
@@ -56,7 +56,7 @@ impl Hedge {
             }
         };
 
-        let first = measured(0);
+        let first = ask_nth(0);
         tokio::pin!(first);
         match timeout(self.delay(), &mut first).await {
             Ok(Ok(answer)) => return Ok(answer),
@@ -64,11 +64,11 @@ impl Hedge {
             Ok(Err(error)) if error.code().is_some() || matches!(error, Error::Unsupported { .. }) => {
                 return Err(error);
             }
-            Ok(Err(_)) => return measured(1).await,
-            Err(_) => {}
+            Ok(Err(_)) => return ask_nth(1).await,
+            Err(_elapsed) => {}
         }
 
-        let second = measured(1);
+        let second = ask_nth(1);
         tokio::pin!(second);
         tokio::select! {
             answer = &mut first => match answer {

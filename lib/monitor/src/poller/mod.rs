@@ -136,6 +136,7 @@ pub async fn run(
     else {
         return;
     };
+
     let (answers_in, mut answers) = mpsc::channel(ANSWERS);
     let (log_in, mut log) = mpsc::channel(ANSWERS);
     // The task ends when this set is dropped.
@@ -143,34 +144,38 @@ pub async fn run(
     if let Some(connect) = options.connect.clone() {
         workers.spawn(connectors::run(connect, client.clone(), sender.clone()));
     }
+
     let mut poller = Poller::new(client.clone(), &options, meter, answers_in, sender);
     poller.focus = focus.unwrap_or_default();
     poller.schedule_polls();
     let mut observer = options.follow_log.then(|| tokio::spawn(observer::run(client, log_in)));
-    let mut second = tokio::time::interval(Duration::from_secs(1));
+
+    let mut every_second = tokio::time::interval(Duration::from_secs(1));
     loop {
         poller.start_due();
         if !poller.report_missed_controllers().await {
             break;
         }
+
         let deadline = poller.deadline();
-        let goes_on = tokio::select! {
+        let keeps_running = tokio::select! {
             intent = intents.recv() => match intent {
                 Some(intent) => poller.wanted(intent).await,
                 None => false,
             },
             Some(answer) = answers.recv() => poller.answered(answer).await,
             Some(news) = log.recv(), if observer.is_some() => poller.handle_log_message(news).await,
-            _ = second.tick() => {
+            _ = every_second.tick() => {
                 poller.schedule_nodes();
                 poller.report_traffic().await
             }
             () = sleep_until(deadline) => true,
         };
-        if !goes_on {
+        if !keeps_running {
             break;
         }
     }
+
     poller.stop();
     if let Some(observer) = observer.take() {
         observer.abort();
@@ -210,6 +215,7 @@ async fn connect(
                 intent = intents.recv() => match intent? {
                     // Keep the displayed content. Single requests are dropped, because the user can repeat them.
                     PollerCommand::Focus(wanted) => focus = Some(wanted),
+                    // A refresh ends the pause, and lets a failed login be tried again.
                     PollerCommand::Ask(DataRequest::Everything) => {
                         options.logins.allow_retry();
                         break;
@@ -380,7 +386,8 @@ impl Poller {
         }
     }
 
-    /// Creates the request of a poll from the current state.
+    /// Creates the request of a poll from the current state. For transactions and throughput, this also selects the next part
+    /// of their scan.
     fn question(
         &mut self,
         poll_task: PollTask,
@@ -391,7 +398,7 @@ impl Poller {
         };
 
         let job = self.asked.get(&poll_task).cloned();
-        let (led, latest) = match &job {
+        let (epoch_leaders, latest_epoch) = match &job {
             Some(DataRequest::Epochs(partition)) => {
                 (self.led.get(partition).cloned().unwrap_or_default(), self.latest_epoch(partition))
             }
@@ -426,8 +433,8 @@ impl Poller {
             groups: self.group_request(poll_task),
             nodes: if poll_task == PollTask::Nodes { self.node_request() } else { Default::default() },
             job,
-            led,
-            latest,
+            led: epoch_leaders,
+            latest: latest_epoch,
             topics: self.infer.known_state().topics.clone(),
         }
         .ask(poll_task)
@@ -525,6 +532,7 @@ impl Poller {
 
         let focus = &self.focus;
         let mut want = |poll_task, is_wanted: bool| wanted.extend(is_wanted.then_some(poll_task));
+        // While the metadata log is followed (`is_exact`), it reports topics and reassignments.
         want(PollTask::FocusTopics, !focus.topics.is_empty() && !self.is_exact);
         want(PollTask::Configs, !focus.topics.is_empty());
         want(PollTask::Ends, !focus.partitions.is_empty());

@@ -88,7 +88,7 @@ fn non_topic_state(state: &LogState) -> NonTopicState {
     }
 }
 
-/// Follows the log until the receiver is dropped.
+/// Follows the log until the receiver is dropped. Retries after failures, and reports when the log is lost.
 pub async fn run(client: Client, sender: mpsc::Sender<LogMessage>) {
     let mut observer =
         Observer { client, sender, leader: None, follower: None, failures: 0, read_at: Instant::now() };
@@ -240,7 +240,8 @@ impl Observer {
         LogState::load(&bytes).map_err(|error| Error::Records { what, reason: error.to_string() })
     }
 
-    /// Fetches once and forwards the result. The position is kept in case of errors.
+    /// Fetches once and forwards the result, or switches to a new leader. The follower is put back into `self`, even if the
+    /// request fails. It is dropped if the log cannot be continued, so that the next step starts again.
     async fn follow(
         &mut self,
         leader: &MetadataLeader,
@@ -275,6 +276,7 @@ impl Observer {
                 }
                 self.leader = next;
                 self.follower = Some(follower);
+                // Asking the same leader again at once would get the same answer.
                 return if is_same { Err(unexpected(&answer)) } else { Ok(LogReading::On) };
             }
             // The log no longer contains this position, so start again.

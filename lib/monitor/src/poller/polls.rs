@@ -91,7 +91,8 @@ impl PollInput {
             PollTask::Nodes => {
                 // Later polls then avoid a broker that is cut off from the controllers.
                 let select_broker = async { self.nodes.is_quorum_lost || self.client.catch_up(&[]).await };
-                seen(tokio::join!(diagnosis::nodes(&self.client, &self.nodes), select_broker).0)
+                let (nodes, _) = tokio::join!(diagnosis::nodes(&self.client, &self.nodes), select_broker);
+                seen(nodes)
             }
             PollTask::Hidden => seen(diagnosis::hidden(&self.client).await),
             PollTask::Disks(id) => {
@@ -151,26 +152,31 @@ async fn moves(client: &Client) -> Result<Observation, Error> {
     Ok(Observation::OngoingReassignment(ObservedValue::new(moving, system_time(), Source::Reassignments)))
 }
 
+/// Sends a request that is not repeated. `known_brokers` serve the connection test, and the two parameters about epochs
+/// serve the epoch history of a partition.
 async fn run_job(
     client: &Client,
     job: DataRequest,
-    known: &[Broker],
-    latest: Option<LeaderEpoch>,
-    led: &BTreeMap<LeaderEpoch, Option<NodeId>>,
+    known_brokers: &[Broker],
+    latest_epoch: Option<LeaderEpoch>,
+    epoch_leaders: &BTreeMap<LeaderEpoch, Option<NodeId>>,
 ) -> Result<PollResult, Error> {
     let seen = |observation| Ok(PollResult::Observations(vec![observation]));
     match job {
         // This is not a request of its own: all polls become due.
         DataRequest::Everything => Ok(PollResult::Observations(Vec::new())),
         DataRequest::Epochs(partition) => {
-            let history = requests::epochs(client, &partition, latest, led).await;
+            let history = requests::epochs(client, &partition, latest_epoch, epoch_leaders).await;
             seen(Observation::Epochs(ObservedValue::new(history, system_time(), Source::EpochProbe)))
         }
         DataRequest::Reach(id) => {
             // Brokers report only live brokers. The address of a lost one is known from earlier responses.
             let address = client.view().broker(id).map(|broker| broker.address.clone());
             let address = address.or_else(|| {
-                known.iter().find(|broker| broker.id == id).and_then(|broker| broker.address.parse().ok())
+                known_brokers
+                    .iter()
+                    .find(|broker| broker.id == id)
+                    .and_then(|broker| broker.address.parse().ok())
             });
 
             let reach = match address {

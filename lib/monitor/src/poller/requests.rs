@@ -86,7 +86,8 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
         .iter()
         .find(|feature| feature.name == kr_kafka::features::METADATA_VERSION)
         .and_then(|feature| feature.finalized);
-    let tells_fenced = info.brokers.iter().any(|broker| broker.is_fenced.is_some());
+
+    let reports_fenced = info.brokers.iter().any(|broker| broker.is_fenced.is_some());
     let broker = |broker: &kr_client::admin::ClusterNode| Broker {
         id: broker.id,
         address: broker.address.to_string().into(),
@@ -95,7 +96,7 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
         epoch: None,
     };
     let mut brokers: Vec<Broker> = info.brokers.iter().map(broker).collect();
-    if !tells_fenced {
+    if !reports_fenced {
         let is_missing = |known: &&Broker| !info.brokers.iter().any(|broker| broker.id == known.id);
         let fenced = known.iter().filter(is_missing).map(|known| Broker { is_fenced: true, ..known.clone() });
         brokers.extend(fenced);
@@ -167,7 +168,8 @@ pub struct EndOffsetsRequest {
 
 type FoundOffsets = BTreeMap<TopicPartition, Known<Offset>>;
 
-/// Returns the log end offset of every replica, and the high watermark and log start offset of the leader.
+/// Returns the log end offset of every replica, the high watermark of the leader and, if `with_start`, its log start
+/// offset. Brokers that are `silent` are not asked.
 pub async fn ends(
     client: &Client,
     wanted: &[EndOffsetsRequest],
@@ -208,13 +210,13 @@ pub async fn ends(
         answers.extend(answer.ok());
     }
 
-    let observe = |kind, id: NodeId, topic_partition: &TopicPartition| {
+    let offset_at = |kind, id: NodeId, topic_partition: &TopicPartition| {
         let found = answers.get(&(kind, id)).and_then(|found| found.get(topic_partition)).cloned();
         found.unwrap_or_else(|| Err(convert::no_answer(id)))
     };
     let ends = |wanted: &EndOffsetsRequest| {
         let at_leader = |kind| match wanted.leader {
-            Some(leader) => observe(kind, leader, &wanted.topic_partition),
+            Some(leader) => offset_at(kind, leader, &wanted.topic_partition),
             None => Err(UnknownReason::Unreachable("the partition has no leader".into())),
         };
         PartitionEnds {
@@ -224,7 +226,7 @@ pub async fn ends(
             ends: wanted
                 .replicas
                 .iter()
-                .map(|id| (*id, observe(OffsetKind::End, *id, &wanted.topic_partition)))
+                .map(|id| (*id, offset_at(OffsetKind::End, *id, &wanted.topic_partition)))
                 .collect(),
         }
     };
@@ -317,11 +319,13 @@ pub async fn epochs(
     EpochHistory { topic_partition: partition.clone(), epochs }
 }
 
+/// Returns the first offset and timestamp of each leader epoch of a partition, newest first. `epoch_leaders` are the epochs
+/// that were observed, with their leaders.
 async fn epoch_starts(
     client: &Client,
     partition: &TopicPartition,
     latest: LeaderEpoch,
-    led: &BTreeMap<LeaderEpoch, Option<NodeId>>,
+    epoch_leaders: &BTreeMap<LeaderEpoch, Option<NodeId>>,
 ) -> Result<Vec<EpochStart>, Error> {
     let start = client
         .offsets_now(&[(partition.clone(), OffsetSpec::Earliest)], IsolationLevel::ReadUncommitted)
@@ -334,7 +338,7 @@ async fn epoch_starts(
 
     let mut epochs = Vec::new();
     for step in history.steps {
-        let known = led.get(&step.epoch);
+        let known = epoch_leaders.get(&step.epoch);
         let mut at = None;
         // The newest epoch may have no records yet.
         if let Some(start) = step.start.filter(|start| *start < step.end) {
@@ -354,7 +358,7 @@ async fn epoch_starts(
     }
 
     // Epochs without records are missing in the log, but may have been observed.
-    for (epoch, leader) in led {
+    for (epoch, leader) in epoch_leaders {
         if !epochs.iter().any(|known| known.epoch == *epoch) {
             epochs.push(EpochStart {
                 epoch: *epoch,

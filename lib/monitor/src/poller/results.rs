@@ -27,6 +27,7 @@ const LOG_LATE: Duration = Duration::from_secs(1);
 const LEADER_CHANGES_MAX: usize = 200_000;
 
 impl Poller {
+    /// Updates the poller with the result of a poll, and reports it. Returns false if the receiver of the updates was dropped.
     pub(super) async fn learned(&mut self, learned: PollResult) -> bool {
         match learned {
             PollResult::Observations(seen) => self.report_observations(seen).await,
@@ -35,6 +36,7 @@ impl Poller {
                 self.nodes.is_quorum_silent = false;
 
                 let quorum = status.map(|status| convert::quorum(&status));
+                // If the metadata log grows faster than an idle one, something has changed, so all metadata is polled.
                 if let Ok(known) = &quorum
                     && let Some(high_watermark) = known.high_watermark
                     && self.beat.observe(high_watermark.0, self.now())
@@ -93,7 +95,8 @@ impl Poller {
         }
     }
 
-    /// Reports an observation and the changes that follow from it.
+    /// Updates the poller's state and schedule with an observation, completes it with what is already known, and reports it
+    /// with its events. Returns false if the receiver of the updates was dropped.
     pub(super) async fn report_observation(&mut self, mut seen: Observation) -> bool {
         match &mut seen {
             Observation::Cluster(seen) => {
@@ -132,6 +135,8 @@ impl Poller {
         let mut events = self.infer.observe(&seen);
         self.groups.observe(&mut seen, &self.silent);
         self.remove_reported(&mut events);
+
+        // Controller changes that were held back are reported later, unless the metadata log reports them first.
         let due = self.now() + LOG_LATE;
         self.unsaid.extend(self.infer.take_held().into_iter().map(|event| (due, event)));
 

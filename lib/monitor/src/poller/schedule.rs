@@ -372,7 +372,8 @@ impl PollSchedule {
         }
     }
 
-    /// Returns the polls to start now, within the budget.
+    /// Returns the polls to start now, within the budget, and marks them as running. The schedule counts as stretched if a
+    /// poll that is due must wait for the budget or for the end of a throttle.
     pub fn due(&mut self, now: Mono) -> Vec<PollInstruction> {
         self.refill(now);
         let mut ready: Vec<(u8, Option<Mono>, PollTask)> = self
@@ -403,6 +404,7 @@ impl PollSchedule {
             reserved_requests += f64::from(entry.requests.max(1));
             reserved_bytes += as_f64(entry.bytes);
             if poll_task == PollTask::Full {
+                // This poll covers the changes that the metadata log has had so far.
                 self.pace.has_moved = false;
             }
             steps.push(PollInstruction::Start(poll_task));

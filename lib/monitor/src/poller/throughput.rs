@@ -28,17 +28,17 @@ pub(super) async fn logs(
         learn_partitions(client, topics().collect()).await;
     }
 
-    let mut led: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
+    let mut by_leader: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
     for topic in topics() {
         for (id, partition) in topic.partitions() {
             if let Some(leader) = partition.leader.filter(|leader| !silent.contains(leader)) {
-                led.entry(leader).or_default().push(TopicPartition::new(Arc::clone(&topic.name), id));
+                by_leader.entry(leader).or_default().push(TopicPartition::new(Arc::clone(&topic.name), id));
             }
         }
     }
 
     let mut asked = JoinSet::new();
-    for (leader, partitions) in led {
+    for (leader, partitions) in by_leader {
         let logs = logs_at(client.clone(), leader, partitions, request.sizes_denied.clone());
         asked.spawn(timeout(client.patience(BROKER_WAIT), logs));
     }
@@ -47,6 +47,7 @@ pub(super) async fn logs(
         found.extend(answer.ok().and_then(Result::ok).unwrap_or_default());
     }
 
+    // A partition without a leader has no log. A leader that has not answered makes the whole topic unknown.
     let of_topic = |topic: &TopicColumns| -> Known<TopicLogs> {
         let logs = topic.partitions().map(|(id, partition)| {
             let log = found.remove(&TopicPartition::new(Arc::clone(&topic.name), id));
@@ -70,6 +71,8 @@ async fn learn_partitions(client: &Client, mut topics: Vec<&TopicColumns>) {
     }
 }
 
+/// Returns the start offsets, end offsets and sizes of partitions at their leader. With `sizes_denied`, the sizes are not
+/// requested, and are unknown for that reason.
 async fn logs_at(
     client: Client,
     leader: NodeId,

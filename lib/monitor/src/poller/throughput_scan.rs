@@ -67,7 +67,8 @@ pub(super) struct ThroughputScan {
 }
 
 impl ThroughputScan {
-    /// Returns the topics of the next poll.
+    /// Returns the topics of the next poll: of the displayed ones and of the others, those that have waited longest. Also
+    /// forgets expired baselines and denials.
     pub(super) fn next(
         &mut self,
         topics: &TopicList,
@@ -85,11 +86,14 @@ impl ThroughputScan {
 
         let mut request = ThroughputRequest { at: now, ..ThroughputRequest::default() };
         request.sizes_denied = self.sizes_denied.as_ref().map(|(_, reason)| reason.clone());
-        let span = if shown.measures_sum { SUM_SPAN_MIN } else { SPAN_MIN };
+        let min_interval = if shown.measures_sum { SUM_SPAN_MIN } else { SPAN_MIN };
         for mut candidates in [displayed, others] {
-            let polls = candidates.iter().map(|topic| topic.len()).sum::<usize>() / PARTITIONS_PER_POLL;
-            let valid_for = VALID_FOR + VALID_PER_POLL * u32::try_from(polls).unwrap_or(u32::MAX);
-            candidates.retain(|topic| self.polled.get(&topic.name).is_none_or(|at| *at + span <= now));
+            // A measurement must stay valid until the topic's next turn.
+            let further_polls =
+                candidates.iter().map(|topic| topic.len()).sum::<usize>() / PARTITIONS_PER_POLL;
+            let valid_for = VALID_FOR + VALID_PER_POLL * u32::try_from(further_polls).unwrap_or(u32::MAX);
+            candidates
+                .retain(|topic| self.polled.get(&topic.name).is_none_or(|at| *at + min_interval <= now));
             candidates.sort_by_cached_key(|topic| self.polled.get(&topic.name).copied());
 
             let mut partitions = 0;
@@ -104,14 +108,16 @@ impl ThroughputScan {
         request
     }
 
-    /// Processes the logs of the requested topics, which are in the same order.
+    /// Returns the measurements of the requested topics from their logs, which are in the same order. The logs become the
+    /// baselines of the next measurement. If sizes were denied, they are not requested for a while.
     pub(super) fn learn(
         &mut self,
         request: ThroughputRequest,
         found: Vec<Known<TopicLogs>>,
     ) -> Vec<TopicMeasurement> {
         let at = request.at;
-        let mut sizes = found.iter().flatten().flatten().flatten().map(|log| &log.bytes);
+        let known_topics = found.iter().flatten();
+        let mut sizes = known_topics.flat_map(|logs| logs.iter().flatten()).map(|log| &log.bytes);
         if request.sizes_denied.is_none()
             && let Some(Err(reason)) = sizes.find(|bytes| matches!(bytes, Err(UnknownReason::Denied(_))))
         {
@@ -137,6 +143,7 @@ impl ThroughputScan {
             let before = self.baselines.get(&name).filter(|before| before.id == topic.id && before.at < at);
             let writes = before.map(|before| writes(&before.logs, &logs, at - before.at));
             let records = records(&logs);
+            // The size is unknown unless that of every partition is known.
             let size =
                 logs.iter().try_fold(0_u64, |sum, log| sum.checked_add(*log.as_ref()?.bytes.as_ref().ok()?));
 

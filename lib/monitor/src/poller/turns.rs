@@ -47,9 +47,11 @@ pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
     const UNDECIDED_WAIT_MS: i64 = 6_500;
     const UNSETTLED_WAIT_MS: i64 = 1_500;
 
-    let known = groups.iter().filter_map(|group| group.partitions);
-    let average = known.clone().sum::<usize>().checked_div(known.count()).unwrap_or(ASSUMED_PARTITIONS);
-    let cost = |group: &Waiting<'_>| GROUP_COST + group.partitions.unwrap_or(average);
+    // Costs are counted in partitions. A group whose partitions are not known yet counts as an average one.
+    let known_counts = groups.iter().filter_map(|group| group.partitions);
+    let average_partitions =
+        known_counts.clone().sum::<usize>().checked_div(known_counts.count()).unwrap_or(ASSUMED_PARTITIONS);
+    let cost = |group: &Waiting<'_>| GROUP_COST + group.partitions.unwrap_or(average_partitions);
     let round_ms = ROUND_MIN_MS.max((groups.iter().map(cost).sum::<usize>() / PARTITIONS_PER_MS) as i64);
 
     let is_urgent = |group: &Waiting<'_>| match group.urgency {
@@ -66,19 +68,23 @@ pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
     groups.retain(|group| is_urgent(group) || group.waited_ms >= due_ms);
 
     let mut spent = 0;
-    let mut has_room = |group: &Waiting<'_>, limit: usize| {
+    // Adds the cost of a group to the turn, unless the turn has reached the limit.
+    let mut try_admit = |group: &Waiting<'_>, limit: usize| {
         let has_room = spent < limit;
-        spent += if has_room { cost(group) } else { 0 };
+        if has_room {
+            spent += cost(group);
+        }
         has_room
     };
 
+    // Urgent groups fill their reserved part first.
     groups.sort_by_key(|group| Reverse((group.urgency, group.waited_ms)));
     let mut turn: Vec<_> =
-        groups.extract_if(.., |group| is_urgent(group) && has_room(group, CLOSE_PARTITIONS)).collect();
+        groups.extract_if(.., |group| is_urgent(group) && try_admit(group, CLOSE_PARTITIONS)).collect();
 
     groups.sort_by_key(|group| Reverse(group.waited_ms));
     turn.extend(
-        groups.into_iter().filter(|group| group.waited_ms >= due_ms && has_room(group, TURN_PARTITIONS)),
+        groups.into_iter().filter(|group| group.waited_ms >= due_ms && try_admit(group, TURN_PARTITIONS)),
     );
     turn.into_iter().map(|group| Arc::clone(group.id)).collect()
 }
