@@ -73,20 +73,21 @@ impl ClusterState {
         }
     }
 
+    /// Returns each kind of data that could not be read, with the reason and its effect on the diagnosis.
     fn all_gaps(&self) -> Vec<Gap> {
         let Diagnosis { hidden, transactions, rebalances, .. } = &*self.diagnosis;
-        let groups = self.groups.as_ref().and_then(|seen| seen.value.1.first().cloned());
-        let disks = self.watched.nodes.as_ref().and_then(|seen| seen.value.1.clone());
-        let mut minimums = self.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
-        let minimum = minimums.find(|reason| **reason != UnknownReason::NotAsked).cloned();
+        let groups_gap = self.groups.as_ref().and_then(|seen| seen.value.1.first().cloned());
+        let disks_gap = self.watched.nodes.as_ref().and_then(|seen| seen.value.1.clone());
+        let mut min_isr_gaps = self.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
+        let min_isr_gap = min_isr_gaps.find(|reason| **reason != UnknownReason::NotAsked).cloned();
 
         let reasons = [
             (Data::Topics, "", hidden.topics.clone().map(UnknownReason::Denied)),
             (Data::Groups, "", hidden.groups.clone().map(UnknownReason::Denied)),
             (Data::Transactions, "hanging transactions may be missing: ", transactions.gap.clone()),
             (Data::GroupProgress, "stuck rebalances may be missing: ", rebalances.gap.clone()),
-            (Data::Groups, "groups may be missing: ", groups),
-            (Data::LogDirs, "failed disks may be missing: ", disks),
+            (Data::Groups, "groups may be missing: ", groups_gap),
+            (Data::LogDirs, "failed disks may be missing: ", disks_gap),
             (
                 Data::Quorum,
                 "the quorum is unknown: ",
@@ -97,7 +98,7 @@ impl ClusterState {
                 "reassignments are unknown: ",
                 self.moving.as_ref().and_then(|seen| denial(&seen.value)),
             ),
-            (Data::TopicConfigs, "min.insync.replicas is unknown: ", minimum),
+            (Data::TopicConfigs, "min.insync.replicas is unknown: ", min_isr_gap),
             (
                 Data::Connectors,
                 "failed connectors may be missing: ",

@@ -195,7 +195,7 @@ impl ClusterState {
         self.unrecorded.observe(at, observation);
     }
 
-    /// Updates the snapshot with an observation.
+    /// Updates the snapshot with an observation, and clears the failures of the requests that it shows to work again.
     pub fn observe(&mut self, observation: Observation) {
         self.outdate_causes();
         self.failures.retain(|purpose, _| !purpose.is_fulfilled_by(&observation));
@@ -298,7 +298,8 @@ impl ClusterState {
         self.quorum = Some(seen);
     }
 
-    /// Updates topics. The totals are marked as outdated only if a topic changed.
+    /// Replaces all topics with a complete list, or merges a partial one. The totals are marked as outdated only if a topic
+    /// changed.
     fn observe_topics(&mut self, seen: ObservedValue<Topics>) {
         let ObservedValue { value: Topics { is_complete, mut topics, gone }, as_of, source } = seen;
         let entry = |columns: Arc<TopicColumns>| TopicEntry { columns, as_of, source };
@@ -321,6 +322,7 @@ impl ClusterState {
                     self.is_counted &= Arc::ptr_eq(&self.topics[index].columns, &columns);
                     self.topics[index] = entry(columns);
                 }
+                // The known state is newer.
                 Ok(_) => {}
                 Err(index) => {
                     self.is_counted = false;
@@ -358,7 +360,7 @@ impl ClusterState {
         bound(&mut self.ends, ENDS_MAX, |track| track.latest.as_of);
     }
 
-    /// Applies events.
+    /// Applies events to the snapshot and adds them to its history, which keeps the latest `EVENTS_MAX`.
     pub fn apply_events(&mut self, events: Vec<Event>) {
         self.outdate_causes();
         for event in events {

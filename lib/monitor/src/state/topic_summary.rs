@@ -87,9 +87,9 @@ impl TopicSummary {
 
     /// Computes the totals again with other criteria, and updates `loads`.
     pub fn recount_topic(&mut self, criteria: TopicCriteria, loads: &mut BTreeMap<NodeId, BrokerLoad>) {
-        self.load(loads, -1);
+        self.subtract_from(loads);
         *self = Self::of(&self.of, criteria);
-        self.load(loads, 1);
+        self.add_to(loads);
     }
 
     /// Returns the partitions that are not [`Health::Well`], in order.
@@ -108,8 +108,17 @@ impl TopicSummary {
         self.unhealthy().iter().map(|(_, health)| *health).max().unwrap_or(Health::Well)
     }
 
-    /// Adds the partitions to the loads of their brokers, or subtracts them if `by` is -1.
-    fn load(&self, loads: &mut BTreeMap<NodeId, BrokerLoad>, by: i64) {
+    /// Adds the partitions to the loads of their brokers.
+    fn add_to(&self, loads: &mut BTreeMap<NodeId, BrokerLoad>) {
+        self.change_loads(loads, 1);
+    }
+
+    /// Subtracts the partitions from the loads of their brokers.
+    fn subtract_from(&self, loads: &mut BTreeMap<NodeId, BrokerLoad>) {
+        self.change_loads(loads, -1);
+    }
+
+    fn change_loads(&self, loads: &mut BTreeMap<NodeId, BrokerLoad>, by: i64) {
         for (number, partition) in self.of.partitions() {
             BrokerLoad::put(loads, &partition, &self.criteria.of(number), by);
         }
@@ -117,10 +126,10 @@ impl TopicSummary {
 }
 
 /// Returns the summaries and columns of `topics`. Those of unchanged topics are copied from the previous ones; only
-/// changed topics are counted. Updates `loads` as well.
+/// changed topics are counted. Updates `loads` as well. `known` and `topics` must be sorted by name.
 pub fn update_summaries(
     known: &[TopicSummary],
-    laid_out: &PartitionColumns,
+    known_columns: &PartitionColumns,
     topics: &[TopicEntry],
     criteria: impl Fn(&TopicColumns) -> TopicCriteria,
     loads: &mut BTreeMap<NodeId, BrokerLoad>,
@@ -129,31 +138,32 @@ pub fn update_summaries(
     let mut summaries = Vec::with_capacity(topics.len());
     let mut partition_columns = PartitionColumns::default();
     for TopicEntry { columns, .. } in topics {
+        // `is_of` compares pointers, which spares unchanged topics the comparison of names.
         let is_gone = |summary: &TopicSummary| !summary.is_of(columns) && summary.of.name < columns.name;
         while let Some((_, gone)) = known.next_if(|(_, summary)| is_gone(summary)) {
-            gone.load(loads, -1);
+            gone.subtract_from(loads);
         }
 
         let before = known.next_if(|(_, summary)| summary.is_of(columns) || summary.of.name == columns.name);
         let summary = match before {
             Some((index, summary)) if summary.is_of(columns) => {
-                partition_columns.add_known(laid_out, index);
+                partition_columns.add_known(known_columns, index);
                 summary.clone()
             }
             before => {
                 if let Some((_, before)) = before {
-                    before.load(loads, -1);
+                    before.subtract_from(loads);
                 }
                 partition_columns.add(columns);
                 let summary = TopicSummary::of(columns, criteria(columns));
-                summary.load(loads, 1);
+                summary.add_to(loads);
                 summary
             }
         };
         summaries.push(summary);
     }
 
-    known.for_each(|(_, gone)| gone.load(loads, -1));
+    known.for_each(|(_, gone)| gone.subtract_from(loads));
     loads.retain(|_, load| *load != BrokerLoad::default());
     (summaries, partition_columns)
 }

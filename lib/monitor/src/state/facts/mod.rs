@@ -86,6 +86,7 @@ impl ClusterState {
         unreachable
     }
 
+    /// Returns the facts about the nodes of the snapshot, together with these topics and groups.
     fn facts_with(&self, topics: Vec<Topic>, groups: Vec<Arc<GroupSummary>>) -> Facts {
         let min_isr = |topic: &Topic| {
             let value = self.configs.get(topic.name.as_str())?.value.min_isr.as_ref().ok()?.to_string();
@@ -95,21 +96,22 @@ impl ClusterState {
             let replicas = self.partition(&moving.topic_partition).map_or(&[][..], |at| at.replicas);
             (moving.topic_partition.clone(), moving.with_replicas(replicas))
         });
-        let eligible = self
-            .elr
-            .iter()
-            .filter(|(partition, _)| self.counts.offline > 0 && self.elr_age(partition).is_none());
+        // Eligible leader replicas matter only if a partition is offline, and only while they are current.
+        let is_outdated = |partition| self.elr_age(partition).is_some();
+        let eligible =
+            self.elr.iter().filter(|(partition, _)| self.counts.offline > 0 && !is_outdated(partition));
+
         let lacks_topics =
             self.topics_as_of.is_none() || !self.is_counted || self.diagnosis.hidden.topics.is_some();
+        let lacks_min_isr = topics
+            .iter()
+            .filter_map(|topic| self.configs.get(topic.name.as_str()))
+            .any(|seen| seen.value.min_isr.is_err());
         let mut unknown = BTreeSet::new();
         if lacks_topics {
             unknown.insert(Data::Topics);
         }
-        if topics
-            .iter()
-            .filter_map(|topic| self.configs.get(topic.name.as_str()))
-            .any(|seen| seen.value.min_isr.is_err())
-        {
+        if lacks_min_isr {
             unknown.insert(Data::TopicConfigs);
         }
 
