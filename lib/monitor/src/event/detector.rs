@@ -80,7 +80,8 @@ impl EventDetector {
         self.blind.get_or_insert_with(|| Arc::clone(reason));
     }
 
-    /// Processes an observation and returns the changes since the previous one.
+    /// Processes an observation and returns the changes since the previous one. While the metadata log is followed, only
+    /// those of groups are returned, and those of the controller are held back.
     pub fn observe(&mut self, seen: &Observation) -> Vec<Event> {
         self.looks += 1;
         let mut events = Events { number: self.looks, events: Vec::new() };
@@ -93,9 +94,10 @@ impl EventDetector {
                 }
             }
             Observation::Topics(topics) => {
-                let had_all = self.known_state.has_all_topics;
+                // Without an earlier list of all topics, existing ones would look new.
+                let had_all_topics = self.known_state.has_all_topics;
                 self.turns = self.known_state.observe(seen);
-                if had_all {
+                if had_all_topics {
                     self.compare_topics(topics.as_of, &mut events);
                 }
                 self.note_topics(topics.value.is_complete, topics.value.topics.iter(), topics.as_of);
@@ -112,6 +114,7 @@ impl EventDetector {
             self.known_state.observe(seen);
         }
 
+        // The metadata log reports everything but groups. Controller changes are kept in case it misses them.
         if self.is_exact {
             let all = std::mem::take(&mut events.events);
             let is_quorum = |event: &Event| event.change.kind() == EventKind::Controller;
@@ -135,6 +138,7 @@ impl EventDetector {
         self.latest = Some(now);
     }
 
+    /// Adds events for the changes of brokers, of the ZooKeeper controller and of the metadata version since the previous poll.
     fn look_at_cluster(&mut self, now: &Cluster, at: Time, events: &mut Events) {
         let since = self.cluster_at.replace(at);
         let (Some(before), Some(since)) = (&self.known_state.cluster, since) else { return };
@@ -173,6 +177,7 @@ impl EventDetector {
         }
     }
 
+    /// Adds events for a new leader, epoch or set of voters of the quorum, and measures the time without a leader.
     fn look_at_quorum(&mut self, now: &Quorum, at: Time, events: &mut Events) {
         let Some(before) = self.known_state.quorum.as_ref() else {
             self.quorum_at = Some(at);
@@ -190,13 +195,14 @@ impl EventDetector {
         }
 
         if (before.leader, before.epoch) != (now.leader, now.epoch) {
-            let without = now.leader.and_then(|_| self.leaderless_since.take()).map(|then| at.since(then));
+            let leaderless_since = if now.leader.is_some() { self.leaderless_since.take() } else { None };
+            let leaderless_for = leaderless_since.map(|then| at.since(then));
             let change = Change::Controller {
                 from: before.leader,
                 to: now.leader,
                 from_epoch: before.epoch,
                 to_epoch: now.epoch,
-                without: without.filter(|span| *span > Duration::ZERO),
+                without: leaderless_for.filter(|span| *span > Duration::ZERO),
             };
             events.add(when, Source::Quorum, change);
         }
@@ -245,6 +251,8 @@ impl EventDetector {
         }
     }
 
+    /// Adds events for the groups that appeared, disappeared or changed their state, and remembers the states. `gaps` are the
+    /// reasons why the list may be incomplete.
     fn look_at_groups(&mut self, groups: &[Group], gaps: &[UnknownReason], at: Time, events: &mut Events) {
         let mut now: States =
             groups.iter().map(|group| (Arc::clone(&group.id), group.state.clone())).collect();
@@ -272,6 +280,8 @@ impl EventDetector {
                 }
             }
         }
+
+        // A group that an incomplete list lacked may not be new.
         for (id, state) in &now {
             if was_complete && !before.contains_key(id) {
                 add(id, None, state.clone());
@@ -315,6 +325,7 @@ fn compare_topic(before: &TopicColumns, now: &TopicColumns, when: EventTime, eve
     }
 }
 
+/// Adds events for the changes of a partition's replicas, leader and ISR, in this order.
 fn compare_partition(
     topic: &Arc<str>,
     id: PartitionId,

@@ -123,7 +123,8 @@ fn broker_state(state: &ClusterState, id: NodeId) -> BrokerState {
     }
 }
 
-/// Adds the evidence to a finding.
+/// Explains a finding with the evidence that the screen has seen. For an absent broker, the advice of the diagnosis
+/// replaces that of the finding.
 fn of_finding(
     cluster: &ClusterState,
     topic_partition: &TopicPartition,
@@ -278,14 +279,15 @@ fn observed_fence(
     shrink: Option<&Event>,
 ) -> Vec<Evidence> {
     let shutdown = shutdown_before(cluster, fence);
-    let came_with =
+    // The other records in the batch of the fencing show its reason.
+    let is_batched_with =
         |kind| cluster.event_groups.iter().rev().any(|event_group| event_group.has_batch_of(fence, kind));
-    let is_exact = fence.source == Source::MetadataLog;
-    let cause = if shutdown.is_some() {
+    let is_from_log = fence.source == Source::MetadataLog;
+    let reason = if shutdown.is_some() {
         "it had shut down cleanly"
-    } else if is_exact && came_with(EventKind::Broker) {
+    } else if is_from_log && is_batched_with(EventKind::Broker) {
         "it registered again"
-    } else if is_exact && came_with(EventKind::Leader) {
+    } else if is_from_log && is_batched_with(EventKind::Leader) {
         "no heartbeat in time"
     } else {
         // A broker without leaderships is fenced immediately on shutdown. Polled metadata does not contain the
@@ -297,8 +299,9 @@ fn observed_fence(
     if let Some(shutdown) = shutdown {
         evidence.push(Evidence::at(shutdown.when, format!("broker {id} began a controlled shutdown")));
     }
-    evidence.push(Evidence::at(fence.when, format!("the controller fenced broker {id}: {cause}")));
+    evidence.push(Evidence::at(fence.when, format!("the controller fenced broker {id}: {reason}")));
 
+    // The shutdown or the fencing caused the shrink if they share a batch.
     let mut causes = shutdown.into_iter().chain([fence]);
     if let Some(shrink) = shrink
         && let Some(cause) = causes.find(|cause| cause.batch == shrink.batch)

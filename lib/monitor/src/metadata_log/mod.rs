@@ -227,6 +227,7 @@ impl LogState {
         Ok(events)
     }
 
+    /// Applies a control record of the quorum, and adds an event for a new leader or other voters. `epoch` is that of its batch.
     fn control(
         &mut self,
         record: &ControlRecord,
@@ -243,8 +244,9 @@ impl LogState {
                 }
 
                 let from = self.controller.replace((change.leader_id, epoch));
-                // If the same leader is elected again, there is an event as well, because the epoch changed.
+                // The quorum may have been without a leader since the previous record.
                 let without = self.last_at.map(|last| position.at.since(last));
+                // If the same leader is elected again, there is an event as well, because the epoch changed.
                 let change = Change::Controller {
                     from: from.map(|(node, _)| node),
                     to: Some(change.leader_id),
@@ -281,6 +283,8 @@ impl LogState {
         }
     }
 
+    /// Applies a metadata record to the state, and adds its events. Those of new topics and partitions follow at the end of
+    /// the batch.
     fn apply(&mut self, record: MetadataRecord, position: RecordPosition, events: &mut Vec<Event>) {
         match record {
             MetadataRecord::RegisterBroker(record) => self.register(record, position, events),
@@ -317,6 +321,7 @@ impl LogState {
             MetadataRecord::Config(record) => events.push(event(position, config(&record))),
             MetadataRecord::FeatureLevel(record) => {
                 let name: Arc<str> = record.name.into();
+                // Level 0 disables a feature.
                 let to = (record.feature_level != 0).then_some(record.feature_level);
                 let from = match to {
                     Some(level) => self.features.insert(Arc::clone(&name), level),
@@ -424,6 +429,7 @@ impl LogState {
         topic.partitions[index] = Some(row);
     }
 
+    /// Applies the change of a known partition, and adds events for its replicas, leader and ISR, in this order.
     fn change_partition(
         &mut self,
         record: PartitionChangeRecord,

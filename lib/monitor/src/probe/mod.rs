@@ -112,6 +112,7 @@ struct Probe {
 }
 
 impl Probe {
+    /// Connects a writer and a reader, creates the topic unless it exists, and positions the consumer at its end.
     async fn start(options: &Options) -> Result<Self, Error> {
         // Allow the probe only the changes that it needs.
         let guard = Guard::strict(options.guard.read_only);

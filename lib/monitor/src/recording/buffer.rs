@@ -221,7 +221,7 @@ impl RecordingBuffer {
         self.state.fold(msg.clone());
     }
 
-    /// Starts a frame, with a base if one is due.
+    /// Starts a frame. If a base is due, restarts the compression and writes the complete state first.
     fn begin(&mut self, at: Time) {
         let has_outgrown_base = self.since_base >= self.base_bytes.max(BASE_BYTES);
         let is_base_old = at.0 - self.base_at.0 >= BASE_MS;
@@ -237,6 +237,7 @@ impl RecordingBuffer {
         self.scratch.clear();
 
         let cluster_state = &self.state.cluster_state;
+        // Each entry starts with the time since the previous one, which is 0 within a base.
         let mut add = |entry: RecordedEntry| stored::write(&(0_i64, entry), &mut self.scratch);
         add(RecordedEntry::Base(Box::new(self.state.clone())));
         if cluster_state.lab != Lab::default() {

@@ -120,6 +120,7 @@ impl RecordingReader {
                 Some((_, RecordedEntry::GroupAnalyses(analyses))) => {
                     self.state.cluster_state.restore_group_analyses(analyses);
                 }
+                // A message stays in the queue.
                 Some(entry) => {
                     let at = entry.0;
                     self.ahead.push_front(entry);
@@ -143,11 +144,12 @@ impl RecordingReader {
         Ok(entry.into_msg(&self.state.cluster_state).map(|msg| (at, msg)))
     }
 
-    /// Decompresses the next frame. Returns false if there is none.
+    /// Decompresses the next frame, and queues its entries with their times. Returns false if there is none.
     fn unpack(&mut self, buffer: &RecordingBuffer) -> Result<bool, RecordingError> {
         let Some(frame) = buffer.frame(self.next) else { return Ok(false) };
         self.next += 1;
 
+        // The compressed stream restarts at each base.
         if frame.kind == FrameKind::Base {
             self.unpacker = Some(Decoder::new(Sink::default()).map_err(|_| RecordingError::Bytes)?);
         }
@@ -162,7 +164,7 @@ impl RecordingReader {
         let mut at = frame.first;
         let mut is_first = true;
         while !input.is_empty() {
-            let (pause, mut entry): (i64, RecordedEntry) = stored::read(&mut input)?;
+            let (since_previous_ms, mut entry): (i64, RecordedEntry) = stored::read(&mut input)?;
             if let RecordedEntry::Base(state) = &mut entry {
                 state.cluster_state.rebuild_event_groups();
             }
@@ -171,7 +173,7 @@ impl RecordingReader {
             at = if is_first {
                 frame.first
             } else {
-                Time(at.0.checked_add(pause).ok_or(RecordingError::Bytes)?)
+                Time(at.0.checked_add(since_previous_ms).ok_or(RecordingError::Bytes)?)
             };
             is_first = false;
             self.ahead.push_back((at, entry));

@@ -177,7 +177,7 @@ impl TopicList {
     }
 
     /// Replaces all topics, after merging each with its previous version. Returns the changed topics in the order of
-    /// names. Topics with the same pointer are not examined.
+    /// names. Topics with the same pointer are not examined. `topics` must be sorted by name.
     pub fn replace(
         &mut self,
         topics: &[Arc<TopicColumns>],
@@ -187,7 +187,8 @@ impl TopicList {
         let mut all = Vec::with_capacity(topics.len());
         let mut known = self.0.iter().peekable();
         for topic in topics {
-            let found = loop {
+            // Both lists are sorted, so the known topics before this name are gone.
+            let previous = loop {
                 let Some(old) = known.peek().copied() else { break None };
                 let order = if Arc::ptr_eq(old, topic) { Ordering::Equal } else { old.name.cmp(&topic.name) };
                 match order {
@@ -200,13 +201,13 @@ impl TopicList {
                 }
             };
 
-            let now = match found {
+            let now = match previous {
                 Some(old) if Arc::ptr_eq(old, topic) => Arc::clone(topic),
                 Some(old) => merged(old, topic),
                 None => Arc::clone(topic),
             };
-            if found.is_none_or(|old| !Arc::ptr_eq(old, &now)) {
-                changes.push(TopicChange { before: found.cloned(), now: Some(Arc::clone(&now)) });
+            if previous.is_none_or(|old| !Arc::ptr_eq(old, &now)) {
+                changes.push(TopicChange { before: previous.cloned(), now: Some(Arc::clone(&now)) });
             }
             all.push(now);
         }
