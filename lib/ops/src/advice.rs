@@ -116,9 +116,10 @@ fn sample(facts: &Facts, remedy: &Remedy) -> Facts {
     };
     let mut healthy: BTreeSet<NodeId> = facts.brokers.iter().map(|broker| broker.id).collect();
     healthy.retain(|id| facts.broker_state(*id) == BrokerState::Up && *remedy != Remedy::Demote(*id));
+    // Healthy brokers are interchangeable, so a shape omits their ids.
     let mask = |id: &NodeId| (!healthy.contains(id)).then_some(*id);
 
-    let mut seen = BTreeSet::new();
+    let mut seen_shapes = BTreeSet::new();
     let mut topics = Vec::new();
     for topic in &facts.topics {
         let min_isr = facts.min_isr(topic).map(|min| min.configured);
@@ -129,8 +130,9 @@ fn sample(facts: &Facts, remedy: &Remedy) -> Facts {
             adding: facts.replication(topic, partition).adding.iter().map(mask).collect(),
             min_isr,
         };
-        let new = topic.partitions.iter().filter(|at| is_touched(topic, at) && seen.insert(shape(at)));
-        let partitions: Vec<Partition> = new.cloned().collect();
+        let is_first_of_shape =
+            |partition: &&Partition| is_touched(topic, partition) && seen_shapes.insert(shape(partition));
+        let partitions: Vec<Partition> = topic.partitions.iter().filter(is_first_of_shape).cloned().collect();
         if !partitions.is_empty() {
             topics.push(Topic { name: topic.name.clone(), partitions, ..*topic });
         }

@@ -64,7 +64,8 @@ async fn only_if<T>(
     if is_wanted { read.await.map(Some) } else { Ok(None) }
 }
 
-/// Reads what is needed to compare a cluster with files. The failures name the declared parts that are unknown.
+/// Reads what is needed to compare a cluster with files. The failures name the declared parts that are unknown. `prunes`
+/// also reads the configs of the undeclared topics that may be deleted.
 pub async fn read_to_compare(
     client: &Client,
     wanted: &Manifest,
@@ -85,6 +86,7 @@ pub async fn read_to_compare(
         Section::Quotas => wanted.quotas.iter().flatten().next().is_some(),
         Section::Users => wanted.users.iter().flatten().next().is_some(),
     };
+    // A section that the cluster does not support is no failure if the files leave it empty.
     let unsupported = unsupported.into_iter().filter(|(section, _)| is_declared(section));
     let mut failures: Vec<Failure> =
         failures.into_iter().chain(unsupported).map(|(_, failure)| failure).collect();
@@ -99,6 +101,7 @@ pub async fn read_to_compare(
         client.hidden(Listing::Topics).await;
     }
 
+    // A declared topic that is not listed may exist, but be hidden from this user.
     let unlisted: Vec<&str> =
         declared.keys().filter(|name| !listed.contains_key(*name)).map(String::as_str).collect();
     match client.hidden_topics(&unlisted).await {

@@ -171,6 +171,7 @@ impl Condition {
         Ok((holds, seen))
     }
 
+    /// Checks the condition once. Returns true if it holds, and a description of the current state.
     async fn observe(&self, client: &Client) -> Result<(bool, String), OpsError> {
         match self {
             Self::IsrFull(Some(name)) => Ok(kr_collect::is_isr_full(client, Some(name)).await?),

@@ -27,7 +27,7 @@ pub struct Export {
     pub failures: Vec<Failure>,
 }
 
-/// Reads the objects in a scope.
+/// Reads the objects in a scope, with comments for the file about what is missing in it.
 pub async fn read(client: &Client, scope: Scope) -> Export {
     let sections: Vec<Section> = scope.included.keys().copied().collect();
     let lookalikes = lookalikes(client, &scope).await;
@@ -49,6 +49,7 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
     {
         comments.push(format!("The section {} is missing: {}", section.name(), failure.message));
     }
+    // This removes the scope of each missing section.
     for section in sections.into_iter().filter(|section| !content.has(*section)).collect::<Vec<_>>() {
         content.remove(section);
     }
@@ -60,6 +61,7 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         content.scope.included.remove(&Section::Topics);
     }
 
+    // Assignments and replication throttles are not exported.
     let mut without_configs = 0;
     for topic in content.topics.iter_mut().flat_map(|topics| topics.values_mut()) {
         topic.assignment.clear();

@@ -34,7 +34,7 @@ pub struct Access<'a> {
 }
 
 /// Returns the access of each principal and host that an ACL names. An entry is omitted if a more general one has the
-/// same reason.
+/// same reason. Without `knows_subnets`, the brokers match no host against a subnet.
 pub fn who_can<'a>(
     acls: &'a AclIndex,
     operation: AclOperation,
@@ -68,6 +68,7 @@ pub fn who_can<'a>(
             AclVerdict::Denied(acl) => (false, acl),
             AclVerdict::NoneMatches | AclVerdict::NoAcls => return None,
         };
+        // A client without an ACL of its own is omitted if the entry of the deciding ACL has the same verdict.
         let is_own = acl.principal == principal && acl.host == host;
         let is_listed = is_own || decide(&acl.principal, &acl.host) != found;
         is_listed.then_some(Access { principal, host, is_allowed, acl })

@@ -55,7 +55,8 @@ pub async fn missing_topics<'a>(client: &Client, acls: &'a [Acl]) -> Result<BTre
     Ok(missing)
 }
 
-/// Returns the problems of ACLs, in the order of the ACLs.
+/// Returns the problems of ACLs, in the order of the ACLs. Without `knows_subnets`, the brokers match no host against a
+/// subnet.
 pub fn findings<'a>(
     acls: &'a [Acl],
     missing_topics: &BTreeSet<&str>,
@@ -71,11 +72,12 @@ pub fn findings<'a>(
 
         let wider = index.covering(acl);
         let others = || wider.iter().copied().filter(|other| *other != acl);
-        let same = others().find(|other| {
-            // Roles add "describe" together with "write" on purpose. Of two equivalent ACLs, the first one is needed.
-            other.permission == acl.permission
-                && (other.operation == AclOperation::All || other.operation == acl.operation)
-                && (*other < acl || !index.covering(other).contains(&acl))
+        let duplicate = others().find(|other| {
+            // Roles add "describe" together with "write" on purpose, so an implied operation does not count.
+            let names_operation = other.operation == AclOperation::All || other.operation == acl.operation;
+            // Of two equivalent ACLs, the first one is needed.
+            let takes_precedence = || *other < acl || !index.covering(other).contains(&acl);
+            other.permission == acl.permission && names_operation && takes_precedence()
         });
         let denial = others().find(|other| {
             // A denial affects only its own operation. An ACL that allows "read" still allows "describe" if reading is
@@ -91,8 +93,8 @@ pub fn findings<'a>(
 
         if let Some(denial) = denial {
             found.push((acl, AclProblem::Overridden(denial.clone())));
-        } else if let Some(same) = same {
-            found.push((acl, AclProblem::Redundant(same.clone())));
+        } else if let Some(duplicate) = duplicate {
+            found.push((acl, AclProblem::Redundant(duplicate.clone())));
         }
         if is_wide {
             found.push((acl, AclProblem::Wide));

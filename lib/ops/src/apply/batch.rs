@@ -39,31 +39,37 @@ pub async fn batches(client: &Client, changes: &[Change]) -> Result<Vec<Batch>, 
     let configs = key_changes(client, changes).await?;
     let to_move: BTreeSet<Object> =
         changes.iter().filter(|change| change.stage() == Stage::Replicas).map(Change::object).collect();
-    let mut moving = BTreeSet::new();
+    let mut already_moving = BTreeSet::new();
     if changes.iter().any(|change| change.stage() == Stage::Partitions) {
         let topics = client.visible_topics().await?;
-        moving.extend(client.reassignments_of(&topics).await.under_way.into_keys().map(|name| name.topic));
+        already_moving
+            .extend(client.reassignments_of(&topics).await.under_way.into_keys().map(|name| name.topic));
     }
+
     let config_of = |change: &Change| match change {
         Change::SetConfig { topic, key, .. } => configs.get(&(topic.clone(), key.clone())),
         _ => None,
     };
     let follows_moves = |change: &Change| match change {
-        Change::SetPartitions { topic, .. } if moving.contains(topic.as_str()) => true,
+        Change::SetPartitions { topic, .. } if already_moving.contains(topic.as_str()) => true,
         Change::SetPartitions { assignment, .. } => {
             !assignment.is_empty() && to_move.contains(&change.object())
         }
         _ => config_of(change).and_then(raised_min_isr).is_some() && to_move.contains(&change.object()),
     };
-    let place = |change: &Change| match follows_moves(change) {
-        true => (Stage::Replicas, true, change.stage()),
-        false => (change.stage(), false, change.stage()),
+
+    // A change that follows the moves is sorted directly after the stage of the replicas.
+    let sort_key = |change: &Change| {
+        let is_after_moves = follows_moves(change);
+        let sent_in = if is_after_moves { Stage::Replicas } else { change.stage() };
+        (sent_in, is_after_moves, change.stage())
     };
-    let mut placed: Vec<_> = changes.iter().map(|change| (place(change), change)).collect();
-    placed.sort_by_key(|(place, _)| *place);
+    let mut sorted: Vec<_> = changes.iter().map(|change| (sort_key(change), change)).collect();
+    sorted.sort_by_key(|(key, _)| *key);
+
     let mut batches = Vec::new();
-    for group in placed.chunk_by(|a, b| a.0 == b.0) {
-        let (_, follows_moves, stage) = group[0].0;
+    for group in sorted.chunk_by(|(one, _), (other, _)| one == other) {
+        let ((_, follows_moves, stage), _) = group[0];
         // The configs of a topic change atomically only within one request. Moves are planned together.
         let size =
             if matches!(stage, Stage::Configs | Stage::Replicas) { group.len() } else { CHANGES_PER_REQUEST };
@@ -71,7 +77,6 @@ pub async fn batches(client: &Client, changes: &[Change]) -> Result<Vec<Batch>, 
             stage,
             changes: chunk.iter().map(|(_, change)| Change::clone(change)).collect(),
             configs: chunk.iter().filter_map(|(_, change)| config_of(change)).cloned().collect(),
-
             follows_moves,
         }));
     }

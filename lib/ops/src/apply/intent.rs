@@ -19,7 +19,8 @@ use crate::reassign::plan_cluster::describe_cluster;
 use crate::topic::usage::existing_with_usage;
 use crate::topic_creation::{new_topic, nodes};
 
-/// Plans the moves of the batches, and returns their intent. `password` returns that of a user.
+/// Returns the intent of the batches, with one step for each. Reads the cluster to plan moves and to find the usage of the
+/// topics to delete. `throttle` limits the moves, and `password` returns the password of a user.
 pub async fn of(
     client: &Client,
     batches: &[Batch],
@@ -76,9 +77,10 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
     let mut topics = Vec::new();
     let mut increases = Vec::new();
     let mut quotas = Vec::new();
-    let mut set = Vec::new();
-    let mut deleted = Vec::new();
+    let mut new_credentials = Vec::new();
+    let mut deleted_credentials = Vec::new();
 
+    // All changes of a batch have the same stage, so at most one of these lists is filled.
     for change in batch.changes.iter().cloned() {
         match change {
             Change::AddAcl(acl) | Change::RemoveAcl(acl) => acls.push(acl),
@@ -94,7 +96,7 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
                 quotas.push(QuotaBefore { entity: entity.0, key, before, after })
             }
             Change::SetCredential { user, mechanism, before, iterations } => {
-                set.push(NewCredential {
+                new_credentials.push(NewCredential {
                     password: password(&user),
                     user,
                     mechanism,
@@ -102,14 +104,16 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
                     iterations: iterations.unsigned_abs(),
                 });
             }
-            Change::DeleteCredential { user, mechanism, .. } => deleted.push((user, mechanism)),
+            Change::DeleteCredential { user, mechanism, .. } => deleted_credentials.push((user, mechanism)),
             Change::SetConfig { .. } | Change::SetReplicas { .. } | Change::DeleteTopic { .. } => {}
         }
     }
 
     match batch.stage {
-        Stage::CreateCredentials | Stage::ReplaceCredentials => change::Change::SetCredentials(set),
-        Stage::DeleteCredentials => change::Change::DeleteCredentials(deleted),
+        Stage::CreateCredentials | Stage::ReplaceCredentials => {
+            change::Change::SetCredentials(new_credentials)
+        }
+        Stage::DeleteCredentials => change::Change::DeleteCredentials(deleted_credentials),
         Stage::AddAcls => change::Change::AddAcls(acls),
         Stage::RemoveAcls => change::Change::RemoveAcls(acls),
         Stage::CreateTopics => change::Change::CreateTopics(topics),

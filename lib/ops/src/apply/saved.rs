@@ -120,9 +120,10 @@ impl SavedPlan {
         let mut outdated = Vec::new();
         for change in &self.changes {
             let object = change.object();
-            let is_other_topic = matches!(&object, Object::Topic(name)
+            // A topic with another id was deleted and created again since the plan was saved.
+            let is_recreated = matches!(&object, Object::Topic(name)
                 if self.topic_ids.get(name).zip(ids.get(name)).is_some_and(|(then, now)| then != now));
-            let status = if is_other_topic { Status::Outdated } else { status(change, &cluster.content) };
+            let status = if is_recreated { Status::Outdated } else { status(change, &cluster.content) };
             match (status, change.difference().key) {
                 (Status::Due, _) => due.push(change.clone()),
                 (Status::Done, _) => {}
@@ -172,8 +173,10 @@ fn touched(changes: &[Change]) -> Manifest {
     manifest
 }
 
+/// Compares a change with the cluster: it is due if the cluster has its old value, done if it has the new one, and
+/// otherwise outdated.
 fn status(change: &Change, cluster: &Manifest) -> Status {
-    let of = |is_due: bool, is_done: bool| match (is_due, is_done) {
+    let due_or_done = |is_due: bool, is_done: bool| match (is_due, is_done) {
         (true, _) => Status::Due,
         (false, true) => Status::Done,
         (false, false) => Status::Outdated,
@@ -185,13 +188,13 @@ fn status(change: &Change, cluster: &Manifest) -> Status {
         |user: &str, mechanism| *cluster.users.as_ref()?.get(user)?.credentials.get(mechanism)?;
 
     match change {
-        Change::AddAcl(acl) => of(!has_acl(acl), true),
-        Change::RemoveAcl(acl) => of(has_acl(acl), true),
-        Change::CreateTopic { name, topic: wanted } => of(
+        Change::AddAcl(acl) => due_or_done(!has_acl(acl), has_acl(acl)),
+        Change::RemoveAcl(acl) => due_or_done(has_acl(acl), !has_acl(acl)),
+        Change::CreateTopic { name, topic: wanted } => due_or_done(
             topic(name).is_none(),
             topic(name).is_some_and(|now| has_shape(now, wanted) && has_configs(now, wanted)),
         ),
-        Change::DeleteTopic { name, topic: then } => of(
+        Change::DeleteTopic { name, topic: then } => due_or_done(
             topic(name).is_some_and(|now| now.partitions == then.partitions && has_configs(now, then)),
             topic(name).is_none(),
         ),
@@ -199,29 +202,29 @@ fn status(change: &Change, cluster: &Manifest) -> Status {
             let Some(configs) = topic(name).and_then(|topic| topic.configs.as_ref()) else {
                 return Status::Outdated;
             };
-            of(is_same(configs.get(key), before.as_ref()), is_same(configs.get(key), after.as_ref()))
+            due_or_done(is_same(configs.get(key), before.as_ref()), is_same(configs.get(key), after.as_ref()))
         }
         Change::SetPartitions { topic: name, before, after, .. } => {
             let now = topic(name).and_then(|topic| topic.partitions);
-            of(now == Some(*before), now == Some(*after))
+            due_or_done(now == Some(*before), now == Some(*after))
         }
         Change::SetReplicas { topic: name, before, after } => {
             let Some(now) = topic(name) else { return Status::Outdated };
             let is_done = now.has_replicas_of(after);
-            of(!is_done && now.assignment.starts_with(&before.assignment), is_done)
+            due_or_done(!is_done && now.assignment.starts_with(&before.assignment), is_done)
         }
         Change::SetQuota { entity, key, before, after } => {
             let now = cluster.quotas.as_ref().and_then(|quotas| quotas.get(entity)?.get(key).copied());
-            of(now == *before, now == *after)
+            due_or_done(now == *before, now == *after)
         }
         // A password cannot be compared, so a new one with the same number of iterations is always due.
         Change::SetCredential { user, mechanism, before, iterations: after } => {
             let now = iterations(user, mechanism);
-            of(now == *before, now == Some(*after))
+            due_or_done(now == *before, now == Some(*after))
         }
         Change::DeleteCredential { user, mechanism, iterations: before } => {
             let now = iterations(user, mechanism);
-            of(now == Some(*before), now.is_none())
+            due_or_done(now == Some(*before), now.is_none())
         }
     }
 }

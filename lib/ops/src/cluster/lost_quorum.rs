@@ -18,7 +18,8 @@ pub async fn explaining<T>(
     request: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, OpsError> {
     let mut voters = Vec::new();
-    // No time would be left after the request.
+    // The voters are asked while the request waits, because no time would be left after it. The probe never finishes, so
+    // the outcome is always that of the request.
     let probe = async {
         tokio::time::sleep(client.options().deadline.limit_to_half(ASKED_AFTER)).await;
         voters = probe_voters(client).await;

@@ -47,7 +47,8 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// Reads the state. Fails only if no broker describes the cluster.
+    /// Reads the state of the quorum, and of the partitions with a replica on the nodes to be `stopped`. Fails only if no broker
+    /// describes the cluster.
     pub async fn gather(client: &Client, stopped: &BTreeSet<NodeId>) -> Result<Self, OpsError> {
         client.catch_up(&[]).await;
         let mut evidence = Self::default();
@@ -62,6 +63,7 @@ impl Evidence {
         evidence.set_quorum(quorum);
 
         let committed = evidence.quorum.as_ref().and_then(|quorum| quorum.status.high_watermark);
+        // Only these brokers count as in sync: those to stop, and those that confirm their state.
         let mut counted = stopped.clone();
         for (id, answer) in answers {
             let topics = match answer {
@@ -93,7 +95,7 @@ impl Evidence {
         Ok(evidence)
     }
 
-    /// Adds the metadata of one broker.
+    /// Merges the metadata of one broker into the evidence. Keeps only the partitions with a replica to be `stopped`.
     fn add(&mut self, topics: Vec<Topic>, stopped: &BTreeSet<NodeId>) {
         if self.gaps.is_empty()
             && topics.iter().flat_map(|topic| &topic.partitions).any(Partition::hides_replicas)
@@ -200,13 +202,14 @@ async fn confirmed_quorum(
         // Kafka reports the times of fetches since version 3.3.
         began_ms = began_ms.or(leader.and_then(|leader| leader.last_fetch_ms));
         let stops_voter = status.voters.iter().any(|voter| stopped.contains(&voter.id));
+        // `None` requires no proof, because no time of a fetch is less than it.
         let proof_ms = if stops_voter { began_ms.map(|ms| ms.saturating_add(FETCH_WAIT_MS)) } else { None };
 
-        let unconfirmed =
+        let not_fetched =
             status.voters.iter().filter(|voter| voter.last_fetch_ms < proof_ms).map(|voter| voter.id);
-        let matters =
+        let needs_proof =
             |id: &NodeId| Some(*id) != status.leader && !stopped.contains(id) && !margin.lost.contains(id);
-        let unconfirmed: Vec<NodeId> = unconfirmed.filter(matters).collect();
+        let unconfirmed: Vec<NodeId> = not_fetched.filter(needs_proof).collect();
 
         if unconfirmed.is_empty() || Instant::now() >= end {
             margin.lost.extend(unconfirmed);

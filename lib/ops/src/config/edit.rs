@@ -37,7 +37,8 @@ pub async fn require_support(client: &Client) -> Result<(), OpsError> {
         .hint("use the console or the API of its provider"))
 }
 
-/// Adds the expected effect of each edit to the report.
+/// Adds the expected effect of each edit to the report, and warns about unknown keys. An edit of an unknown topic config
+/// that would change nothing is a failure. `name` formats a target for failures.
 pub async fn add_expected_effects(
     client: &Client,
     edits: Edits,
@@ -146,7 +147,8 @@ pub fn by_target(edits: impl Iterator<Item = (ConfigTarget, ConfigEdit)>) -> Edi
     grouped
 }
 
-/// Waits until the cluster reports the new values, and updates the report with them.
+/// Waits until the cluster reports the new values, and updates the report with them. Only warns if they cannot be read, or
+/// still differ after `SHOWN_WITHIN`.
 pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer: &mut dyn Observer) {
     let mut targets: Vec<ConfigTarget> = report.items.iter().map(|change| change.target.clone()).collect();
     targets.dedup();
@@ -165,6 +167,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
 
         let mut differing = Vec::new();
         for (item, foreseen) in report.items.iter_mut().zip(&foreseen) {
+            // Observing overwrites the item, so each round starts from the prediction again.
             item.clone_from(foreseen);
             if !item.is_idle() && !item.observe(&configs[&foreseen.target]) {
                 differing.push(format!("{} of {}", foreseen.key, foreseen.target));

@@ -73,7 +73,7 @@ pub async fn compare_clusters(
     }
 
     for ((section, left), (_, right)) in left.sections.into_iter().zip(right.sections) {
-        let mut seen = Vec::new();
+        let mut contents = Vec::new();
         for (name, objects) in [(names.0, left), (names.1, right)] {
             match objects {
                 Ok(content) => {
@@ -83,7 +83,7 @@ pub async fn compare_clusters(
                         target: target.clone(),
                         ..gap.clone()
                     }));
-                    seen.push(content);
+                    contents.push(content);
                 }
                 Err(error) if selected.is_empty() && error.is_unsupported() => {
                     observer.note(format!("{} were not compared: {name}: {error}", section.name()));
@@ -94,7 +94,8 @@ pub async fn compare_clusters(
             }
         }
 
-        if let [left, right] = seen.as_mut_slice() {
+        // A section is compared only if it was read in both clusters.
+        if let [left, right] = contents.as_mut_slice() {
             drop_unknown(&mut left.objects, right, clients.1, section).await;
             drop_unknown(&mut right.objects, left, clients.0, section).await;
             report.items.extend(compare(section, names, &left.objects, &right.objects));

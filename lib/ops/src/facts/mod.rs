@@ -126,6 +126,7 @@ impl Reading {
         self.excused = excused;
     }
 
+    /// Reads the nodes and topics, and then all `wanted` details at once. Details that cannot be read become gaps.
     async fn read_from_brokers(&mut self, client: &Client, wanted: &Wanted) -> Result<(), OpsError> {
         // A broker that is cut off from the controllers keeps reporting its last state.
         client.catch_up(&[]).await;
@@ -134,7 +135,8 @@ impl Reading {
             self.read_nodes(client).await;
             Ok(())
         };
-        self.facts.topics = tokio::try_join!(nodes, client.list_topics())?.1;
+        let ((), topics) = tokio::try_join!(nodes, client.list_topics())?;
+        self.facts.topics = topics;
 
         self.gaps.note_hidden(client, Listing::Topics, Data::Topics).await;
         self.facts.profile = client.node_versions(Route::Any).await?.profile();
@@ -144,6 +146,7 @@ impl Reading {
             self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
         }
 
+        // The concurrent reads cannot share `self.gaps`, so each has its own list.
         let mut gaps: [Gaps; 6] = Default::default();
         let [of_moves, of_nodes, of_configs, of_transactions, of_groups, of_connectors] = &mut gaps;
         let facts = &mut self.facts;
@@ -170,13 +173,16 @@ impl Reading {
         Ok(())
     }
 
-    /// Asks the quorum and all brokers at once, so that unavailable nodes cause only one delay.
+    /// Reads the quorum and the features of each broker, and notes the nodes that do not answer. Asks all at once, so that
+    /// unavailable nodes cause only one delay.
     async fn read_nodes(&mut self, client: &Client) {
         let wait = client.patience(NODE_TIMEOUT);
         let in_service: Vec<NodeId> = self.facts.in_service().map(|broker| broker.id).collect();
         let quorum = async { (timeout(wait, established_quorum(client)).await, Timestamp::now()) };
         let ((quorum, now), versions) = tokio::join!(quorum, unconfirmed::versions(client, in_service, wait));
         self.facts.now_ms = now.as_millisecond();
+
+        // The outer error is the timeout, and the inner one the failure of the request.
         match quorum {
             Ok(Ok(quorum)) => self.facts.quorum = Some(quorum),
             Ok(Err(Error::Unsupported { .. })) => {}

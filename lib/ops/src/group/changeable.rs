@@ -27,7 +27,7 @@ pub struct ChangeableGroup {
 }
 
 /// Returns the groups that may be changed. Groups with members and those that cannot be described are among the
-/// failures. With `max_wait`, waits for members to leave.
+/// failures. `verb` names the change in a refusal. With `max_wait`, waits for members to leave.
 pub async fn find_changeable_groups(
     client: &Client,
     groups: &[String],
@@ -35,23 +35,24 @@ pub async fn find_changeable_groups(
     max_wait: Option<Duration>,
 ) -> (BTreeMap<String, ChangeableGroup>, Vec<Failure>) {
     let began = Instant::now();
-    let mut standing = BTreeMap::new();
+    let mut changeable = BTreeMap::new();
     let mut failures = Vec::new();
-    let mut left = groups.to_vec();
+    let mut pending = groups.to_vec();
 
     loop {
         let mut active: Vec<GroupDescription> = Vec::new();
+        // The rights are checked now only to save a round trip later.
         let (described, _) =
-            tokio::join!(client.describe_groups(&left), client.check_rights_to(Listing::CommittedOffsets));
+            tokio::join!(client.describe_groups(&pending), client.check_rights_to(Listing::CommittedOffsets));
         for (id, outcome) in described {
             match outcome {
                 Ok(group) if is_active(&group) => active.push(group),
                 Ok(group) => {
                     let found = ChangeableGroup { group_type: group.group_type, state: Some(group.state) };
-                    standing.insert(id, found);
+                    changeable.insert(id, found);
                 }
                 Err(error) if error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND) => {
-                    standing.insert(id, ChangeableGroup { group_type: GroupType::Classic, state: None });
+                    changeable.insert(id, ChangeableGroup { group_type: GroupType::Classic, state: None });
                 }
                 Err(error) => failures.push(Failure::of(id, &error)),
             }
@@ -60,11 +61,12 @@ pub async fn find_changeable_groups(
         let waits = max_wait.is_some_and(|max_wait| began.elapsed() < max_wait);
         if active.is_empty() || !waits {
             failures.extend(active.iter().map(|group| refusal(group, verb, max_wait)));
-            return (standing, failures);
+            return (changeable, failures);
         }
 
-        left = active.into_iter().map(|group| group.id).collect();
+        pending = active.into_iter().map(|group| group.id).collect();
         tokio::time::sleep(POLL_INTERVAL).await;
+        // The wait does not count against the deadline of the command.
         client.options().deadline.extend(POLL_INTERVAL);
     }
 }

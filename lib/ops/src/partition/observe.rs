@@ -13,7 +13,8 @@ use tokio::task::JoinSet;
 /// Replicas of partitions, in the order of the replica list.
 pub type Replicas = BTreeMap<TopicPartition, Vec<ReplicaRow>>;
 
-/// Sends one request to each broker with replicas of the partitions, all at once. Those in `silent` are skipped.
+/// Returns the state of each replica of the partitions, with its distance from the leader. Asks all their brokers at once,
+/// except those in `silent`.
 pub async fn replicas(
     client: &Client,
     topics: &[Topic],
@@ -47,7 +48,7 @@ pub async fn replicas(
         tokio::join!(ends(client, by_broker), client.describe_log_dirs(&brokers, Some(&names)));
     let dirs = dirs_by_replica(dirs);
 
-    let seen = |topic_partition: &TopicPartition| {
+    let rows_of = |topic_partition: &TopicPartition| {
         let partition = partition(topic_partition)?;
         let observe = |node: &NodeId| {
             let row = replica_row(topic_partition, partition, *node, &ends, &dirs, &fenced, &live);
@@ -56,13 +57,13 @@ pub async fn replicas(
         };
         let mut rows: Vec<ReplicaRow> = partition.replicas.iter().map(observe).collect();
 
-        let end = rows.iter().find(|row| row.leader).and_then(|row| row.end_offset);
+        let leader_end = rows.iter().find(|row| row.leader).and_then(|row| row.end_offset);
         for row in &mut rows {
-            row.behind = end.zip(row.end_offset).map(|(end, own)| (end - own).max(0));
+            row.behind = leader_end.zip(row.end_offset).map(|(leader, own)| (leader - own).max(0));
         }
         Some((topic_partition.clone(), rows))
     };
-    partitions.iter().filter_map(seen).collect()
+    partitions.iter().filter_map(rows_of).collect()
 }
 
 type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, kr_client::Error>>;
@@ -74,6 +75,7 @@ struct Dirs {
     trouble: BTreeMap<NodeId, String>,
 }
 
+/// Combines the answers about the replica on one broker. The caller fills in `behind`.
 fn replica_row(
     topic_partition: &TopicPartition,
     partition: &Partition,
@@ -87,6 +89,7 @@ fn replica_row(
     let end = ends.get(&key);
     let dir = dirs.replicas.get(&key);
     let is_fenced = fenced.get(&node).copied().flatten();
+    // A replica that no directory lists is assumed to be in the broker's failed one, if there is one.
     let failed_dir = if dir.is_none() { dirs.trouble.get(&node).cloned() } else { None };
     let error = end.and_then(|end| end.as_ref().err());
 

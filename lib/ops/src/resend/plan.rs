@@ -45,7 +45,8 @@ pub(super) struct PartitionPlan {
     pub selected: Progress,
 }
 
-/// Selects the records for which `matches` returns true. Its error is the reason why it cannot test a record.
+/// Selects the records for which `matches` returns true. Its error is the reason why it cannot test a record. A dry run
+/// also predicts what the brokers would deny.
 pub async fn plan(
     client: &Client,
     request: &ResendRequest,
@@ -136,7 +137,8 @@ async fn uses_group(client: &Client, request: &ResendRequest) -> Result<bool, Op
     })
 }
 
-/// Returns the progress of the partitions that can be read. Fails if the group cannot store it.
+/// Returns the progress of the partitions that can be read. Fails if the group cannot store it. A dry run also checks the
+/// right to commit.
 async fn read_progress(
     client: &Client,
     group: Option<&str>,
@@ -148,7 +150,8 @@ async fn read_progress(
     if let Some(group) = group {
         let groups = [group.to_owned()];
         let verb = "store the progress in";
-        if let Some(failure) = find_changeable_groups(client, &groups, verb, None).await.1.pop() {
+        let (_, mut failures) = find_changeable_groups(client, &groups, verb, None).await;
+        if let Some(failure) = failures.pop() {
             return Err(as_error(failure.hint("select another group with -g")));
         }
         if is_dry_run {
@@ -168,6 +171,7 @@ async fn read_progress(
     for (partition, start) in starts {
         let stored = Progress::of(committed.get(&partition));
         let mut progress = stored.clone();
+        // Records before the log start offset are gone, so they count as done.
         progress.set(Offset::ZERO..start.offset.unwrap_or(Offset::ZERO), Mark::Done);
         plans.insert(partition, PartitionPlan { stored, progress, selected: Progress::of(None) });
     }

@@ -60,14 +60,15 @@ impl Router {
         self.topics.insert(target, Err(Box::new(reason)));
     }
 
-    /// Returns the records that can be sent, in their order. The others fail in the tally.
+    /// Returns the records that can be sent, in their order. The others fail in the tally. Reads the originals of dead letters
+    /// that lack parts of them.
     pub async fn route(&mut self, letters: Vec<Letter>, tally: &mut Tally) -> Result<Vec<Routed>, Error> {
         if self.destination == Destination::Skip {
             return Ok(letters.into_iter().map(|letter| (letter, None)).collect());
         }
 
         let mut accepted = Vec::new();
-        let mut wanted: BTreeMap<TopicPartition, BTreeSet<Offset>> = BTreeMap::new();
+        let mut wanted_originals: BTreeMap<TopicPartition, BTreeSet<Offset>> = BTreeMap::new();
         for letter in letters {
             let origin = headers::origin(&letter.record.headers, &letter.record.topic);
             let target = self.target(&letter.record, origin.as_ref()).await?;
@@ -76,7 +77,7 @@ impl Router {
                 && needs_original(&letter.record, origin)
                 && let Some((partition, offset)) = position_of_original(origin)
             {
-                wanted.entry(partition).or_default().insert(offset);
+                wanted_originals.entry(partition).or_default().insert(offset);
             }
             match target {
                 Ok(target) => accepted.push((letter, origin, target)),
@@ -84,7 +85,7 @@ impl Router {
             }
         }
 
-        let originals = Originals::read(&self.client, wanted).await;
+        let originals = Originals::read(&self.client, wanted_originals).await;
         let mut routed = Vec::new();
         for (letter, origin, target) in accepted {
             match new_record(&letter.record, origin.as_ref(), target, &originals, tally) {
@@ -95,7 +96,7 @@ impl Router {
         Ok(routed)
     }
 
-    /// Returns the target of a record.
+    /// Returns the target of a record. The inner error concerns only this record, and the outer one ends the run.
     async fn target(
         &mut self,
         record: &ConsumedRecord,
@@ -114,15 +115,17 @@ impl Router {
         };
 
         // Headers must not make the command read an internal topic either.
-        let read = origin.filter(|origin| needs_original(record, origin) && origin.topic != topic);
-        let checked =
-            [(&topic, is_named_by_user)].into_iter().chain(read.map(|origin| (&origin.topic, false)));
+        let origin_to_read = origin.filter(|origin| needs_original(record, origin) && origin.topic != topic);
+        let checked = [(&topic, is_named_by_user)]
+            .into_iter()
+            .chain(origin_to_read.map(|origin| (&origin.topic, false)));
         for (name, is_named_by_user) in checked {
             if let Some(reason) = refusal(name, is_named_by_user) {
                 return Ok(Err(Box::new(reason)));
             }
         }
 
+        // A record that returns to a topic that it was in keeps its partition, if that exists.
         let partition = match origin {
             _ if topic == record.topic => Some(record.partition),
             Some(origin) if origin.topic == topic => origin.partition,
@@ -199,6 +202,9 @@ fn position_of_original(origin: &Origin) -> Option<(TopicPartition, Offset)> {
 }
 
 /// Builds the record for the target. It gets the time of sending, because retention could delete an old one at once.
+///
+/// If the dead letter lacks parts of the failed record, the original is sent instead. Without that original, a dead letter
+/// with a payload is sent itself and counted as a copy, and any other fails.
 fn new_record(
     letter: &ConsumedRecord,
     origin: Option<&Origin>,

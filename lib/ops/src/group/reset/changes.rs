@@ -74,7 +74,8 @@ pub async fn at_time(
     (found.map(|(partition, found)| (partition, position(found))).collect(), failures)
 }
 
-/// Plans the change of each partition of each group.
+/// Plans the change of each partition of each group. Partitions that cannot be read or reset are among the failures, and
+/// groups without any other partition are omitted.
 pub async fn plan(
     client: &Client,
     wanted: BTreeMap<String, RequestedPositions>,

@@ -107,7 +107,7 @@ pub async fn requested_positions(
     failures.extend(more);
 
     // Positions are looked up once for all groups.
-    let mut of_all = BTreeMap::new();
+    let mut shared_positions = BTreeMap::new();
     if let Source::Position(target) = source {
         let mut partitions = named;
         if all_topics {
@@ -115,7 +115,7 @@ pub async fn requested_positions(
         }
         let (positions, more) = positions_in(client, target, &partitions).await;
         failures.extend(more);
-        of_all = positions;
+        shared_positions = positions;
     }
 
     let mut wanted = BTreeMap::new();
@@ -124,14 +124,15 @@ pub async fn requested_positions(
         let positions = match source {
             Source::Position(_) if all_topics => offsets
                 .keys()
-                .filter_map(|partition| Some((partition.clone(), *of_all.get(partition)?)))
+                .filter_map(|partition| Some((partition.clone(), *shared_positions.get(partition)?)))
                 .collect(),
-            Source::Position(_) => of_all.clone(),
+            Source::Position(_) => shared_positions.clone(),
             Source::Group(others) => {
                 let exactly = others.iter().map(|(partition, other)| (partition.clone(), other.offset.0));
                 chosen(exactly, choices)
             }
             Source::File(file) => {
+                // Offsets without a group apply to every group.
                 let own = file.get(&Some(group.clone())).into_iter().chain(file.get(&None)).flatten();
                 chosen(own.map(|(partition, offset)| (partition.clone(), *offset)), choices)
             }
