@@ -188,6 +188,7 @@ impl Change {
         };
 
         let action = match (&before, &after) {
+            // Setting or removing a config only updates its topic.
             _ if matches!(self, Self::SetConfig { .. }) => Action::Update,
             (None, _) => Action::Create,
             (_, None) => Action::Delete,

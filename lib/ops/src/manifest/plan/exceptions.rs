@@ -46,6 +46,8 @@ pub(super) fn check(wanted: &Manifest, actual: &Manifest, plan: &mut ChangePlan)
     }
 }
 
+/// Warns about an exception that may not protect what its author meant. `is_used` is true if it matches any object. If it
+/// matches none, the deletions that it may have been meant to prevent are refused.
 fn check_exception(
     wanted: &Manifest,
     section: Section,
@@ -54,21 +56,24 @@ fn check_exception(
     plan: &mut ChangePlan,
 ) {
     let flaw = flaw(section, selector);
-    if is_used && !selector.0.values().any(|pattern| pattern.contains(".*")) {
+    let looks_like_regex = selector.0.values().any(|pattern| pattern.contains(".*"));
+    if is_used && !looks_like_regex {
         return;
     }
 
     let readings: Vec<(&str, Readings)> =
         selector.0.iter().map(|(field, pattern)| (*field, Readings::of(pattern))).collect();
-    let covers = |object: &Object| {
+    let another_reading_covers = |object: &Object| {
         readings
             .iter()
             .all(|(field, readings)| value_of(object, field).is_some_and(|name| readings.cover(&name)))
     };
+    // A malformed exception that matches nothing may have been meant for any object of its section.
+    let may_mean_anything = flaw.is_some() && !is_used;
     let is_meant = |change: &Change| {
         is_pruning(change, wanted)
             && change.object().section() == section
-            && (flaw.is_some() && !is_used || covers(&change.object()))
+            && (may_mean_anything || another_reading_covers(&change.object()))
     };
 
     if is_used {

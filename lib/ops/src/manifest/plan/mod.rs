@@ -219,12 +219,14 @@ impl Planner<'_> {
         }
     }
 
+    /// Plans to set the declared SCRAM credentials that are missing or have other iterations, and to prune the undeclared ones.
+    /// Passwords cannot be compared: they are set with `reset_passwords`, and otherwise only counted.
     fn users(&mut self, wanted: &BTreeMap<String, User>, actual: &BTreeMap<String, User>) {
         for (name, user) in wanted {
-            let planned = self.plan.changes.len();
-            for (mechanism, count) in user.credentials.iter().map(|(mechanism, count)| (*mechanism, *count)) {
+            let changes_before = self.plan.changes.len();
+            for (&mechanism, &wanted_iterations) in &user.credentials {
                 let before = actual.get(name).and_then(|user| *user.credentials.get(&mechanism)?);
-                let iterations = count.or(before).unwrap_or(DEFAULT_ITERATIONS);
+                let iterations = wanted_iterations.or(before).unwrap_or(DEFAULT_ITERATIONS);
                 if before != Some(iterations) || self.options.reset_passwords {
                     self.plan.changes.push(Change::SetCredential {
                         user: name.clone(),
@@ -235,7 +237,7 @@ impl Planner<'_> {
                 }
             }
 
-            let is_unchanged = self.plan.changes.len() == planned;
+            let is_unchanged = self.plan.changes.len() == changes_before;
             if user.password.is_some() && is_unchanged {
                 self.plan.uncompared_passwords += 1;
             }

@@ -28,7 +28,8 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Lists a folder.
+    /// Lists the cluster files in a folder and its subfolders, except hidden ones. Broken links, unrendered templates and empty
+    /// subfolders mark the list as incomplete.
     pub fn read(root: &Path) -> io::Result<Self> {
         let mut files = Vec::new();
         let mut missing = Vec::new();

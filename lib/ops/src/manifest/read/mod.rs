@@ -68,6 +68,7 @@ pub fn read(sources: Vec<Source>) -> Result<Loaded, Vec<FileError>> {
     }
 }
 
+/// Reads all documents of a file into the collector, and notes there its errors and whether it is cut off or empty.
 fn read_source(collector: &mut Collector, source: &Arc<Source>) {
     let file = Origin::of(source, None);
     let errors_before = collector.errors.len();
@@ -97,7 +98,7 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
         return collector.errors.push(error);
     }
 
-    let blank_sections = collector.blank_sections.len();
+    let blank_sections_before = collector.blank_sections.len();
     for (index, value) in documents.iter().enumerate() {
         if collector.budget.is_exceeded {
             return;
@@ -108,10 +109,12 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
     }
 
     if documents.iter().all(is_blank) {
-        collector.blank_sections.truncate(blank_sections);
+        // An empty file is reported once, instead of each of its blank sections.
+        collector.blank_sections.truncate(blank_sections_before);
         collector.loaded.incomplete.push(file.error("the file is empty").hint(EMPTY_HINT));
     }
 
+    // For the file of another tool, one error that says so replaces all others.
     if collector.errors.len() > errors_before
         && let Some(foreign) = other_tools::recognize(&file, &source.text, &documents)
     {
@@ -177,6 +180,7 @@ fn read_document(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> 
     }
 }
 
+/// Reads the scope and the sections of a cluster file into the collector.
 fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> {
     // Keys that begin with `x-` hold anchors, as in Compose files.
     document.allow_also(&KEYS, |key| key.starts_with("x-") || key == "$schema")?;
@@ -192,6 +196,7 @@ fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> 
         }
     }
 
+    // An empty list still declares its section.
     if let Some(list) = document.get("topics") {
         collector.loaded.manifest.topics.get_or_insert_default();
         collector.each(&list, sections::topic);

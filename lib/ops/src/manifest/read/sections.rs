@@ -180,6 +180,7 @@ pub(super) fn pattern_type(field: &Field<'_>) -> Parsed<PatternType> {
     if field.value == "prefix" { Ok(PatternType::Prefixed) } else { field.parse() }
 }
 
+/// Reads an entry of the section `quotas`: its entity and its values.
 pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     let entity_keys = ENTITY_KEYS.iter().flat_map(|(name, default, _)| [*name, *default]);
     let known: Vec<&str> = entity_keys.chain(CLIENT_KEYS).chain([IP_KEY]).collect();
@@ -195,6 +196,7 @@ pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> 
                 return Err(entry.error(format!("use either {name_key} or {default_key}")));
             }
             (None, None | Some(false)) => {}
+            // Without a name, this is the default entity of its kind.
             (name, _) => drop(entity.0.insert(kind.to_owned(), name.map(str::to_owned))),
         }
     }

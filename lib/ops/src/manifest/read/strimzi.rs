@@ -46,20 +46,22 @@ fn leave_alone(collector: &mut Collector, section: Section, name: &str) {
     collector.loaded.manifest.scope.unmanaged.entry(section).or_default().push(Selector::of(section, name));
 }
 
+/// Reads a `KafkaTopic`. If the operator does not reconcile it, its topic is left alone instead.
 pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
     let unmanaged = begin(collector, resource)?;
-    let mut name = None;
+    let mut name_in_spec = None;
     let mut topic = Topic { configs: Some([].into()), ..Topic::default() };
     if let Some(spec) = resource.get("spec") {
         spec.allow(&["topicName", "partitions", "replicas", "config"])?;
-        name = spec.get("topicName");
+        name_in_spec = spec.get("topicName");
         topic.partitions = spec.optional("partitions", partition_count)?;
         topic.replication_factor = spec.optional("replicas", replica_count)?;
         topic.configs = spec.optional("config", configs)?.or(topic.configs);
     }
 
-    let field = name.map_or_else(|| resource.require("metadata")?.require("name"), Ok)?;
+    let field = name_in_spec.map_or_else(|| resource.require("metadata")?.require("name"), Ok)?;
     let name = topic_name(&field)?;
+    // The status has the name of the topic that the operator has managed so far.
     let former = resource.text_at(&["status", "topicName"]).filter(|former| *former != name);
     match (unmanaged, former) {
         (Some(reason), _) => {
@@ -78,6 +80,8 @@ pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<(
     }
 }
 
+/// Reads the credential, ACLs and quotas of a `KafkaUser`. With TLS authentication, the user is named `CN=<name>`. If the
+/// operator does not reconcile the resource, its objects are left alone instead.
 pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
     let unmanaged = begin(collector, resource)?;
     let mut name = resource.require("metadata")?.require("name")?.name()?;
@@ -131,6 +135,7 @@ pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()
     collector.add_quota(QuotaEntity([("user".to_owned(), Some(name))].into()), values, &quotas)
 }
 
+/// Reads an ACL rule of a `KafkaUser`, and adds one ACL for each of its operations.
 fn acls(collector: &mut Collector, rule: &Field<'_>, user: &str) -> Parsed<()> {
     rule.allow(&["resource", "operations", "operation", "type", "host"])?;
 
