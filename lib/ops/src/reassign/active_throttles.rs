@@ -46,6 +46,7 @@ pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec
     let detail = ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() };
     let described = client.describe_all_configs(&targets, detail).await?;
     for (target, entries) in successes(described, &mut failures) {
+        // The throttle of a topic is needed while that topic moves, and that of a broker while any topic does.
         let is_stale = match (&target, &moving) {
             (_, None) => false,
             (ConfigTarget::Topic(topic), Some(moving)) => !moving.contains(topic),

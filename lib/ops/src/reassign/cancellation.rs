@@ -19,6 +19,7 @@ pub async fn predict_failures(
     names.dedup();
     let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
 
+    // A cancellation removes the new replicas, so an orphan would be left without an in-sync replica.
     let is_orphan = |(name, moving): &(&TopicPartition, &Reassignment)| {
         let partition =
             topics.get(&*name.topic).and_then(|topic| topic.as_ref().ok()?.partition(name.partition));

@@ -43,7 +43,8 @@ pub async fn most_complete_first(client: &Client, topics: &[Topic], offline: &[T
 }
 
 /// Returns the new order of the partitions that these brokers lead or are preferred for, each with its present leader.
-/// The in-sync replica with the fewest leaderships comes first, and these brokers last.
+/// The in-sync replica with the fewest leaderships comes first, and these brokers last. Partitions that are being reassigned
+/// or have no other in-sync replica are among the failures.
 pub fn demote(
     topics: &[Topic],
     reassignments: &Reassignments,
@@ -51,9 +52,9 @@ pub fn demote(
 ) -> Report<(Move, Option<NodeId>)> {
     let all =
         || topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
-    let mut led = BTreeMap::<NodeId, usize>::new();
+    let mut leaderships = BTreeMap::<NodeId, usize>::new();
     for leader in all().filter_map(|(_, partition)| partition.leader) {
-        *led.entry(leader).or_default() += 1;
+        *leaderships.entry(leader).or_default() += 1;
     }
 
     let mut report = Report::default();
@@ -70,8 +71,9 @@ pub fn demote(
             .iter()
             .copied()
             .filter(|id| !brokers.contains(id) && !partition.offline.contains(id));
+        // The current leader, and then the preferred one, take precedence over the number of leaderships.
         let next = candidates.min_by_key(|id| {
-            (partition.leader != Some(*id), preferred != Some(id), led.get(id).copied(), *id)
+            (partition.leader != Some(*id), preferred != Some(id), leaderships.get(id).copied(), *id)
         });
         let is_moving = reassignments.of(&topic.name, partition.id).is_some();
         let next = match next {
@@ -84,7 +86,7 @@ pub fn demote(
             }
         };
 
-        *led.entry(next).or_default() += usize::from(partition.leader != Some(next));
+        *leaderships.entry(next).or_default() += usize::from(partition.leader != Some(next));
         let mut to = partition.replicas.clone();
         to.sort_by_key(|id| (*id != next, brokers.contains(id)));
         let reorder = Move { partition: name, from: partition.replicas.clone(), to, bytes: Some(0) };

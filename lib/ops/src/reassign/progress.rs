@@ -61,7 +61,7 @@ pub fn slowest(rows: &[MoveProgress]) -> Option<String> {
     })
 }
 
-/// Returns the progress of reassignments, and the brokers that did not answer.
+/// Returns the progress of reassignments, and the failures of the brokers that did not report their sizes.
 pub async fn progress(
     client: &Client,
     under_way: &BTreeMap<TopicPartition, Reassignment>,
@@ -77,6 +77,8 @@ pub async fn progress(
     let mut failures = Vec::new();
     let mut sizes: BTreeMap<(NodeId, TopicPartition), LogDirReplica> = BTreeMap::new();
     let names: Vec<&str> = topics.iter().map(String::as_str).collect();
+
+    // The client requests sizes only for the partitions that it knows, so it describes the topics first.
     if !names.is_empty() && client.describe_topics(&names).await.is_ok() {
         for (broker, dirs) in client.describe_log_dirs(&brokers, Some(&topics)).await {
             match dirs {
@@ -88,7 +90,9 @@ pub async fn progress(
                 ),
                 Err(Error::Unsupported { .. }) => {}
                 Err(error) => {
-                    if error.required_right().is_none() {
+                    // A broker that denies the request has answered.
+                    let is_denied = error.required_right().is_some();
+                    if !is_denied {
                         silent.push(broker);
                     }
                     failures.push(Failure::of(format!("broker {broker}"), &error));
@@ -102,8 +106,9 @@ pub async fn progress(
             let replica = sizes.get(&(*node, name.clone()))?;
             u64::try_from(replica.bytes).ok()
         };
+        // Each new replica is expected to grow to the size of the largest one.
         let largest = moving.replicas.iter().filter_map(bytes).max();
-        let count = u64::try_from(moving.adding.len()).unwrap_or(u64::MAX);
+        let new_replicas = u64::try_from(moving.adding.len()).unwrap_or(u64::MAX);
         let is_silent = |node: &&NodeId| silent.contains(node);
         MoveProgress {
             topic: name.topic.to_string(),
@@ -112,7 +117,7 @@ pub async fn progress(
             adding: ids(&moving.adding),
             removing: ids(&moving.removing),
             bytes_done: largest.map(|_| moving.adding.iter().filter_map(bytes).sum()),
-            bytes_total: largest.map(|bytes| bytes.saturating_mul(count)),
+            bytes_total: largest.map(|bytes| bytes.saturating_mul(new_replicas)),
             unreachable: moving.awaited(profile).iter().filter(is_silent).map(|node| node.0).collect(),
         }
     };

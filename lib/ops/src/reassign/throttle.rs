@@ -116,6 +116,7 @@ pub async fn set(
     let brokers = || limits.brokers.iter().filter(|(broker, _)| live.contains(broker));
     let topics = limits.topics.keys().map(|topic| ConfigTarget::Topic(topic.clone()));
     let targets = brokers().map(|(broker, _)| ConfigTarget::Broker(*broker)).chain(topics);
+    // The results have the order of the targets: the first loop takes those of the brokers, and the second the rest.
     let mut described = describe(client, targets.collect()).await.into_iter();
 
     let mut resources = Vec::new();
@@ -141,6 +142,7 @@ pub async fn set(
         resources.push(resource(&target, before, after));
     }
 
+    // Another reassignment may use the same throttles, and an interrupted run may have left its own.
     let stored = by_target(read_stored_throttles(store));
     let shared = used_by_others(client, &limits.topics).await;
     for resource in &mut resources {
@@ -152,6 +154,7 @@ pub async fn set(
         }
     }
 
+    // The previous values are saved first, so that they survive an interruption.
     store_previous_values(store, &resources)?;
     apply(client, &resources, observer, |resource| &resource.after).await;
     Ok(resources)
@@ -214,7 +217,8 @@ fn keep_original_values(resource: &mut ConfigsBefore, earlier: &ConfigsBefore) {
     }
 }
 
-/// Restores configs that still have the value set by [`set`]. Returns the names of the failed resources.
+/// Restores configs that still have the value set by [`set`], unless another reassignment needs them. Returns the names of
+/// the failed resources. If there are none, the previous values are removed from the file `store`.
 pub async fn restore(
     client: &Client,
     resources: &[ConfigsBefore],
@@ -237,29 +241,30 @@ pub async fn restore(
         match entries {
             Ok(entries) => {
                 let now = overrides(&target, &entries, resource.after.keys().map(String::as_str));
-                let mut back = resource.clone();
-                // Values that someone else has changed since then are kept.
+                let mut restorable = resource.clone();
+                // A value is restored only if it is the original, or was set by this run or the stored one.
                 let runs = || [resource].into_iter().chain(stored.get(&target));
-                back.before.retain(|key, before| {
+                restorable.before.retain(|key, before| {
                     now.get(key) == Some(before) || runs().any(|run| now.get(key) == run.after.get(key))
                 });
-                if back.before.len() < resource.before.len() {
+                if restorable.before.len() < resource.before.len() {
                     observer.warn(format!("someone else changed the throttle of {target}, so it stays"));
                 }
-                due.push(back);
+                due.push(restorable);
             }
             Err(why) => observer.warn(format!("cannot check the throttle of {target}: {why}")),
         }
     }
 
-    let mut left = apply(client, &due, observer, |resource| &resource.before).await;
-    let looked_at: BTreeSet<String> = due.iter().map(|resource| target(resource).to_string()).collect();
-    let unseen = resources.iter().map(|resource| target(resource).to_string());
-    left.extend(unseen.filter(|name| !looked_at.contains(name)));
-    if left.is_empty() {
+    let mut failed = apply(client, &due, observer, |resource| &resource.before).await;
+    // Resources that could not be described have failed as well.
+    let checked: BTreeSet<String> = due.iter().map(|resource| target(resource).to_string()).collect();
+    let names = resources.iter().map(|resource| target(resource).to_string());
+    failed.extend(names.filter(|name| !checked.contains(name)));
+    if failed.is_empty() {
         delete_stored_values(store, &resources);
     }
-    left
+    failed
 }
 
 /// Returns true if two resources can share a request. Each broker gets its own, so that an unresponsive one does not

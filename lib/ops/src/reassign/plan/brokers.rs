@@ -21,8 +21,8 @@ pub fn drain(
     plan_cluster.check(from)?;
     plan_cluster.check(to)?;
 
-    let mut among = plan_cluster.receivers();
-    among.retain(|node| !from.contains(node) && (to.is_empty() || to.contains(node)));
+    let mut receivers = plan_cluster.receivers();
+    receivers.retain(|node| !from.contains(node) && (to.is_empty() || to.contains(node)));
     let mut load = Load::of_cluster(plan_cluster, weigh);
     let mut wanted = BTreeMap::new();
 
@@ -36,10 +36,10 @@ pub fn drain(
 
             // The old replica will be removed, so its rack can be used again.
             let stay: Vec<NodeId> = replicas.iter().copied().filter(|node| !from.contains(node)).collect();
-            let new = plan_cluster.best(&stay, &among, &load).ok_or_else(|| PlanError::TooFew {
+            let new = plan_cluster.best(&stay, &receivers, &load).ok_or_else(|| PlanError::TooFew {
                 partition: name.clone(),
                 wanted: partition.replicas.len(),
-                usable: among.union(&stay.iter().copied().collect()).count(),
+                usable: receivers.union(&stay.iter().copied().collect()).count(),
             })?;
             load.take(old, partition);
             load.add(new, partition);
@@ -79,7 +79,7 @@ pub fn rebalance(
 }
 
 /// Moves replicas from the fullest of the brokers `givers` to the emptiest of `takers` as long as this reduces the
-/// difference.
+/// difference. `only` limits the moves to these topics.
 fn even_out(
     plan_cluster: &PlanCluster,
     givers: &BTreeSet<NodeId>,
@@ -104,17 +104,18 @@ fn even_out(
 
     let members: BTreeSet<NodeId> = givers.union(takers).copied().collect();
     let sum: u64 = members.iter().map(|node| load.of(*node)).sum();
-    let mean = sum / u64::try_from(members.len().max(1)).unwrap_or(u64::MAX);
+    let mean_load = sum / u64::try_from(members.len().max(1)).unwrap_or(u64::MAX);
 
     // Each round reduces the differences, so the loop ends. A partition is moved at most once.
     loop {
         let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
-        for giver in by_load(givers, &load).into_iter().rev().filter(|node| load.of(*node) > mean) {
-            for taker in by_load(takers, &load).into_iter().filter(|node| load.of(*node) <= mean) {
+        for giver in by_load(givers, &load).into_iter().rev().filter(|node| load.of(*node) > mean_load) {
+            for taker in by_load(takers, &load).into_iter().filter(|node| load.of(*node) <= mean_load) {
                 pairs.push((giver, taker));
             }
         }
 
+        // The first pair with a suitable partition makes the move of this round.
         let step = pairs
             .into_iter()
             .find_map(|(giver, taker)| Some((giver, taker, candidates.take(giver, taker, &load)?)));

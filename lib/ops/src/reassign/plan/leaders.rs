@@ -11,13 +11,15 @@ use super::{Move, PlanCluster, moves};
 /// Balances the number of partitions for which each broker is the preferred leader.
 ///
 /// Moves one preferred leader at a time: from the broker with the most to the replica whose broker has the fewest, as
-/// long as this reduces the difference.
+/// long as this reduces the difference. A broker that is not usable gives up all that it can. `only` limits the changes to
+/// these topics.
 pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> Vec<Move> {
     let mut lists: BTreeMap<TopicPartition, Vec<NodeId>> = BTreeMap::new();
-    let mut led: BTreeMap<NodeId, usize> = plan_cluster.usable().into_iter().map(|node| (node, 0)).collect();
+    let mut leaderships: BTreeMap<NodeId, usize> =
+        plan_cluster.usable().into_iter().map(|node| (node, 0)).collect();
     for (name, partition) in &plan_cluster.partitions {
         if let Some(first) = partition.replicas.first() {
-            *led.entry(*first).or_default() += 1;
+            *leaderships.entry(*first).or_default() += 1;
         }
         if only.is_none_or(|topics| topics.contains(&*name.topic)) {
             lists.insert(name.clone(), partition.replicas.clone());
@@ -36,9 +38,10 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
 
     loop {
         let gain = |from: NodeId, to: NodeId| {
-            let of = |node| led.get(&node).copied().unwrap_or(0);
-            of(from).saturating_sub(of(to))
+            let count = |node| leaderships.get(&node).copied().unwrap_or(0);
+            count(from).saturating_sub(count(to))
         };
+        // With a difference of 1, a swap would only exchange the counts of the two brokers.
         let best = swaps
             .iter()
             .filter_map(|(&(from, to), swaps)| Some((from, to, *swaps.first()?)))
@@ -46,6 +49,7 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
             .max_by_key(|(from, to, swap)| (gain(*from, *to), Reverse(*swap)));
         let Some((from, to, (position, index))) = best else { break };
 
+        // The swap changes which further ones this partition allows.
         let replicas = &mut lists[index].1;
         for (pair, position) in swaps_of(replicas, &usable) {
             swaps.entry(pair).or_default().remove(&(position, index));
@@ -55,10 +59,10 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
             swaps.entry(pair).or_default().insert((position, index));
         }
 
-        if let Some(count) = led.get_mut(&from) {
+        if let Some(count) = leaderships.get_mut(&from) {
             *count = count.saturating_sub(1);
         }
-        *led.entry(to).or_default() += 1;
+        *leaderships.entry(to).or_default() += 1;
     }
     moves(plan_cluster, lists.into_iter().collect())
 }
