@@ -136,41 +136,48 @@ impl Placer {
         Ok((0..partitions).map(|_| self.place_one(replicas, rng)).collect())
     }
 
+    /// Chooses the replicas of the next partition, one rack after the other. The first is the leader, which is
+    /// unfenced. The partition after it starts one rack further.
     fn place_one(&mut self, replicas: usize, rng: &mut ChaCha8Rng) -> Vec<NodeId> {
+        // Without a shuffle after each round of the brokers, the same lists of replicas would repeat.
         if self.since_shuffle == self.unfenced && self.unfenced > 1 {
             self.shuffle(rng);
         }
+        // In a new epoch, the racks offer all their brokers again, each of them once.
         self.epoch += 1;
 
-        let count = self.racks.len();
+        let rack_count = self.racks.len();
         let mut placed = Vec::with_capacity(replicas);
-        let leader_rack = (0..count).map(|step| (self.offset + step) % count).find_map(|rack| {
-            let leader = self.racks[rack].unfenced.next(self.epoch)?;
-            placed.push(leader);
-            Some(rack)
-        });
+        let mut leader_rack = None;
+        for rack in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
+            if let Some(leader) = self.racks[rack].unfenced.next(self.epoch) {
+                placed.push(leader);
+                leader_rack = Some(rack);
+                break;
+            }
+        }
 
+        // The leader's rack already has a replica, so the first round of the followers skips it.
         let mut rack = self.offset;
         let mut skip_leader_rack = true;
-        let mut empty_racks = 0;
-        while placed.len() < replicas && empty_racks <= count {
+        let mut exhausted_in_a_row = 0;
+        while placed.len() < replicas && exhausted_in_a_row <= rack_count {
             if skip_leader_rack && Some(rack) == leader_rack {
                 skip_leader_rack = false;
             } else {
-                let epoch = self.epoch;
-                let here = &mut self.racks[rack];
-                match here.unfenced.next(epoch).or_else(|| here.fenced.next(epoch)) {
+                let Rack { unfenced, fenced } = &mut self.racks[rack];
+                match unfenced.next(self.epoch).or_else(|| fenced.next(self.epoch)) {
                     Some(broker) => {
                         placed.push(broker);
-                        empty_racks = 0;
+                        exhausted_in_a_row = 0;
                     }
-                    None => empty_racks += 1,
+                    None => exhausted_in_a_row += 1,
                 }
             }
-            rack = (rack + 1) % count;
+            rack = (rack + 1) % rack_count;
         }
 
-        self.offset = (self.offset + 1) % count;
+        self.offset = (self.offset + 1) % rack_count;
         self.since_shuffle += 1;
         placed
     }

@@ -210,11 +210,14 @@ fn registration(record: &PartitionRecord) -> Result<Partition, ReplayError> {
 /// Applies a change to a partition. Always increments the partition epoch. Increments the leader epoch if the record
 /// contains a leader.
 pub(crate) fn merge(before: &Partition, record: &PartitionChangeRecord) -> Result<Partition, ReplayError> {
-    let list =
+    let new_or_old =
         |new: &Option<Vec<NodeId>>, old: &[NodeId]| -> Box<[NodeId]> { new.as_deref().unwrap_or(old).into() };
-    let replicas = list(&record.replicas, &before.replicas);
+    let replicas = new_or_old(&record.replicas, &before.replicas);
+
+    // There must be one directory for each replica.
     let resized = match &record.directories {
         Some(given) => directories(replicas.len(), given),
+        // No replica has a known directory, so the placeholders are made anew for the number of replicas.
         None if before.directories.iter().all(|d| *d == DirectoryId::MIGRATING) => {
             directories(replicas.len(), &[])
         }
@@ -224,11 +227,11 @@ pub(crate) fn merge(before: &Partition, record: &PartitionChangeRecord) -> Resul
     Ok(Partition {
         directories: resized.ok_or_else(|| mismatch(record.topic_id, record.partition_id))?,
         replicas,
-        isr: list(&record.isr, &before.isr),
-        removing: list(&record.removing_replicas, &before.removing),
-        adding: list(&record.adding_replicas, &before.adding),
-        elr: list(&record.eligible_leader_replicas, &before.elr),
-        last_known_elr: list(&record.last_known_elr, &before.last_known_elr),
+        isr: new_or_old(&record.isr, &before.isr),
+        removing: new_or_old(&record.removing_replicas, &before.removing),
+        adding: new_or_old(&record.adding_replicas, &before.adding),
+        elr: new_or_old(&record.eligible_leader_replicas, &before.elr),
+        last_known_elr: new_or_old(&record.last_known_elr, &before.last_known_elr),
         leader: match record.leader {
             LeaderChange::Keep => before.leader,
             LeaderChange::Clear => None,
