@@ -142,6 +142,7 @@ impl Review<'_> {
         rules.iter().try_for_each(|rule| self.apply(*rule, request))
     }
 
+    /// Applies one access rule. It may deny the request, remove denied items from it, or add a filter for the response.
     fn apply(&mut self, rule: Rule, request: &mut RequestKind) -> Result<(), Denial> {
         match rule {
             Rule::Anyone | Rule::InHandler => {}
@@ -151,12 +152,14 @@ impl Review<'_> {
             Rule::AddsOperations { is_requested, add } => {
                 self.filters.extend(is_requested(request).then_some(add))
             }
+            // A conditional rule is skipped in these three cases. Otherwise, its inner rule applies.
             Rule::Unless(operation, _) if self.access.has_wider_right(operation) => {}
             Rule::OnController(_) if self.listener != Listener::Controller => {}
             Rule::UntilVersion(last, _) if self.version > last => {}
             Rule::Unless(_, rule) | Rule::OnController(rule) | Rule::UntilVersion(_, rule) => {
                 self.apply(*rule, request)?;
             }
+            // The remaining rules concern only senders with restricted access.
             Rule::OnCluster(_)
             | Rule::OnGroup(_)
             | Rule::OnTransaction(_)

@@ -45,13 +45,17 @@ impl Node {
         }
     }
 
-    /// Handles a frame that does not have to wait for a throttle time.
+    /// Handles a frame that does not have to wait for a throttle time. Reports it to the observer, checks the login,
+    /// charges the quota, decodes the request, and passes it on to the fault rules and its handler.
     pub(crate) fn unmuted_frame(&mut self, conn: ConnId, frame: Bytes) {
         let Some(state) = self.env.conns.get(conn) else { return };
         let listener = state.listener;
         let client = state.remote.ip();
+        // The gate also handles the login of a node, which may arrive on a connection that needs no other login.
         let needs_gate = !matches!(state.stage, Stage::LoggedIn)
             || (self.env.settings.listeners.accepts_node_logins() && offered_secret(&frame).is_some());
+
+        // The frame is handled later, as soon as the broker answers clients.
         if listener == Listener::Broker
             && let Some(broker) = self.broker.as_mut()
             && !broker.answers_clients()
@@ -59,7 +63,8 @@ impl Node {
             return broker.keep_early(conn, frame);
         }
 
-        // The hit of a fault rule is reported with its request.
+        // A frame is only counted if possible, and else observed in full. The hit of a fault rule is reported with its
+        // request, so counting is not enough while a rule may fire.
         let is_counted = !self.env.config.fault_rules.may_fire() && self.env.conns.count_frame(conn, &frame);
         if !is_counted {
             self.env.conns.observer.learn_topic_names(self.quorum.image(), self.quorum.applied());
@@ -84,9 +89,11 @@ impl Node {
             return self.refuse_version(conn, header, api);
         }
 
+        // A follower with new partitions sends another request to have its waiting fetch answered.
         if self.env.conns.get(conn).is_some_and(|state| state.is_waiting_node()) {
             self.with_broker(|broker| broker.replica_driver().interrupt_fetch(conn));
         }
+
         let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
         self.env.charge_request(self.quorum.image(), conn, &mut ctx, row.options.quota, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {

@@ -57,7 +57,7 @@ pub(super) fn fire(
 }
 
 /// Applies the effects to a request, and removes its rejected items. Returns these items, or the answer if the handler
-/// must not see the request.
+/// must not see the request. Also mutes a throttled connection, and stores the delays and errors for the response.
 pub(super) fn apply(
     env: &mut Env,
     row: &Row,
@@ -75,13 +75,15 @@ pub(super) fn apply(
     env.conns.set_fault(ctx.token, fault, ctx.throttle_time);
     env.mute(conn, effects.throttle_time());
 
+    // The client gets no response: the connection stays silent or is closed.
     if let Some(hit) = effects.ending() {
         env.held.drop_requests(conn, hit);
         env.conns.observe_silence(conn);
         if hit.action != FaultAction::Silence {
             env.conns.close_instead_of_response(ctx.token);
         }
-        return if hit.action == FaultAction::CloseAfter { Ok(Vec::new()) } else { Err(Answer::Nothing) };
+        let runs_handler = hit.action == FaultAction::CloseAfter;
+        return if runs_handler { Ok(Vec::new()) } else { Err(Answer::Nothing) };
     }
 
     if let Some(code) = effects.refusal {
@@ -91,6 +93,7 @@ pub(super) fn apply(
         Body::Message(request) if !matches!(row.options.injection, Injection::ByHandler) => {
             reject_items(row, ctx, request, &effects.errors)
         }
+        // The handler injects the errors itself.
         _ => {
             ctx.injected_errors = Some(Arc::new(effects.errors));
             Ok(Vec::new())

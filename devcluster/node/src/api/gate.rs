@@ -100,6 +100,10 @@ impl<'a> Gate<'a> {
         }
     }
 
+    /// Returns true if a request may pass to its handler in this stage of the login. Otherwise, handles it as a step of
+    /// the login or refuses it.
+    ///
+    /// The caller has taken `stage` out of the connection, which stays `Failed` unless a stage is set again.
     fn request(&mut self, stage: Stage, body: Bytes) -> bool {
         let key = self.header.api_key;
         let now = self.env.now.mono;
@@ -175,6 +179,7 @@ impl<'a> Gate<'a> {
         self.set_stage(Stage::Exchange(Box::new(Attempt { enabled, exchange, is_raw, previous })));
     }
 
+    /// Handles one SASL message of the client, which continues, completes or fails the login.
     fn exchange(&mut self, attempt: Attempt, message: &[u8]) {
         let Attempt { enabled, exchange, is_raw, previous } = attempt;
         let name = enabled.mechanism.name();
@@ -188,9 +193,10 @@ impl<'a> Gate<'a> {
                 self.set_stage(Stage::Exchange(Box::new(Attempt { enabled, exchange, is_raw, previous })));
             }
             Ok(Step::Done(reply, Identity { principal, expires_ms })) => {
-                let left = |at: i64| at.saturating_sub(self.env.now.wall_ms).max(0).unsigned_abs();
-                let credential = expires_ms.map(left).map(Duration::from_millis);
-                let lifetime = credential.into_iter().chain(enabled.max_session).min();
+                // The session ends when the credential expires or the listener's limit is reached, if there is either.
+                let ms_until = |at: i64| at.saturating_sub(self.env.now.wall_ms).max(0).unsigned_abs();
+                let credential_lifetime = expires_ms.map(ms_until).map(Duration::from_millis);
+                let lifetime = credential_lifetime.into_iter().chain(enabled.max_session).min();
                 let stage = lifetime.map_or(Stage::LoggedIn, |lifetime| {
                     let expires = self.env.now.mono + lifetime.min(MAX_SESSION);
                     let renewed = previous.and_then(|previous| previous.renewed);
@@ -207,6 +213,7 @@ impl<'a> Gate<'a> {
                 let response = SaslAuthenticateResponse::default()
                     .with_error_code(ErrorCode::SASL_AUTHENTICATION_FAILED.0)
                     .with_error_message(Some(StrBytes::from_string(message)));
+                // An exchange without Kafka headers has no response that could carry the error.
                 self.fail(
                     &format!("{name}: {cause}"),
                     (!is_raw).then_some(ResponseKind::SaslAuthenticate(response)),

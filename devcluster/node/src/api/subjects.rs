@@ -69,6 +69,7 @@ pub(super) fn subjects(
         }
     }
 
+    // A request without items has one subject: the group or transactional id that it names, if any.
     if reader.subjects.is_empty() { vec![reader.owner] } else { reader.subjects }
 }
 

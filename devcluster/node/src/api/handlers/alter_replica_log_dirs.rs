@@ -46,6 +46,7 @@ pub(crate) fn handle(
                         ErrorCode::NONE
                     }
                     (Ok(()), Err(code)) => {
+                        // The replica is not on this broker. If it is created later, it goes to the requested directory.
                         dirs.want(topic.name.as_str(), (*index).into(), to.to_owned());
                         if code == ErrorCode::NOT_LEADER_OR_FOLLOWER {
                             ErrorCode::REPLICA_NOT_AVAILABLE

@@ -29,7 +29,7 @@ const FIRST_WITH_LEVEL_ZERO: i16 = 4;
 /// Node id that a client sends if it does not expect a specific node.
 const ANY_NODE: i32 = -1;
 
-/// Handles ApiVersions.
+/// Handles ApiVersions. Also records the client's software, and the exchange in the login stage of the connection.
 pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &ApiVersionsRequest) -> Answer {
     if let Err(code) = check(&env.config, ctx, request) {
         let refused = ApiVersionsResponse::default().with_error_code(code.0);
@@ -54,14 +54,15 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
         })
         .collect();
 
-    let of_quorum = Some((KRAFT_VERSION, quorum.raft.kraft_version())).filter(|(_, level)| *level > 0);
+    // The level of `kraft.version` is stored by the quorum, not in the metadata image.
+    let kraft_version = Some((KRAFT_VERSION, quorum.raft.kraft_version())).filter(|(_, level)| *level > 0);
     let finalized = image
         .features()
         .iter()
         .map(|(name, level)| (name.as_str(), *level))
         // The cluster may have been created by an earlier release with features that are no longer supported.
         .filter(|(name, _)| kr_kafka::features::is_served(name))
-        .chain(of_quorum)
+        .chain(kraft_version)
         .map(|(name, level)| {
             FinalizedFeatureKey::default()
                 .with_name(StrBytes::from_string(name.to_owned()))
@@ -70,6 +71,7 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
         })
         .collect();
 
+    // The epoch is the offset of the last applied metadata record, or -1 if the features are not known yet.
     let epoch = if image.features().is_empty() { -1 } else { quorum.applied().0 - 1 };
     let response = ApiVersionsResponse::default()
         .with_api_keys(api_keys(ctx.listener))

@@ -65,6 +65,8 @@ pub(crate) fn create(
     };
 
     let max_timestamp = end_of_period(view, request.max_lifetime_ms, "delegation.token.max.lifetime.ms");
+    // A period of 0 selects the configured one.
+    let renewal_deadline = end_of_period(view, 0, RENEW_PERIOD);
     let token = DelegationTokenRecord {
         owner,
         requester,
@@ -75,7 +77,7 @@ pub(crate) fn create(
             .collect(),
         issue_timestamp: view.now.wall_ms,
         max_timestamp,
-        expiration_timestamp: end_of_period(view, 0, RENEW_PERIOD).min(max_timestamp),
+        expiration_timestamp: renewal_deadline.min(max_timestamp),
         token_id: controller.new_token_id(),
     };
 

@@ -36,6 +36,7 @@ pub(crate) fn handle(
     for topic in &request.topics {
         let mut partitions = Vec::with_capacity(topic.partitions.len());
         for asked in &topic.partitions {
+            // The result at this position of the response is completed when the replicas have deleted the records.
             let position = (topics.len(), partitions.len());
             let answer = DeleteRecordsPartitionResult::default()
                 .with_partition_index(asked.partition_index)
@@ -56,7 +57,8 @@ pub(crate) fn handle(
     let timeout = Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
     let response = DeleteRecordsResponse::default().with_topics(topics);
     let wait = DeleteRecordsWait { deadline: view.now.mono + timeout, response, pending };
-    complete_delete_records(view.image, replicas, ctx.token, wait, timeout.is_zero())
+    let give_up = timeout.is_zero();
+    complete_delete_records(view.image, replicas, ctx.token, wait, give_up)
 }
 
 /// Returns the offset up to which records are deleted, or an error if it is invalid.

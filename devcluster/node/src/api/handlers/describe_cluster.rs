@@ -25,7 +25,7 @@ const CONTROLLERS: i8 = 2;
 
 /// Handles DescribeCluster.
 pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeClusterRequest) -> Answer {
-    let (expected, nodes, controller) = match ctx.listener {
+    let (endpoint_type, nodes, controller) = match ctx.listener {
         Listener::Broker => (
             BROKERS,
             described_brokers(view, ctx, request.include_fenced_brokers),
@@ -33,7 +33,7 @@ pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeCl
         ),
         Listener::Controller => (CONTROLLERS, described_controllers(view, ctx), view.controller),
     };
-    if let Some((code, message)) = mismatch(request.endpoint_type, expected) {
+    if let Some((code, message)) = mismatch(request.endpoint_type, endpoint_type) {
         // Version 0 has neither endpoint types nor their errors.
         let code = if ctx.version == 0 { ErrorCode::INVALID_REQUEST } else { code };
         let response = DescribeClusterResponse::default()
@@ -51,7 +51,7 @@ pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeCl
             .with_is_fenced(n.fenced)
     });
     let mut response = DescribeClusterResponse::default()
-        .with_endpoint_type(expected)
+        .with_endpoint_type(endpoint_type)
         .with_cluster_id(StrBytes::from_string(view.config.cluster_id.clone()))
         .with_controller_id(BrokerId(NodeId::to_wire(controller)))
         .with_brokers(brokers.collect());

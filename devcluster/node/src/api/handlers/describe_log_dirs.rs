@@ -40,6 +40,8 @@ pub(crate) fn handle(
     Answer::now(ResponseKind::DescribeLogDirs(response))
 }
 
+/// Describes one log directory: its space, and the requested logs in it. The copy of a log that is being moved there is
+/// listed as a future log, with its lag behind the original.
 fn describe(
     replicas: &Replicas,
     disk: &dyn Disk,

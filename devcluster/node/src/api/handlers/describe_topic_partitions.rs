@@ -53,31 +53,33 @@ pub(crate) fn handle(
     Answer::now(ResponseKind::DescribeTopicPartitions(response))
 }
 
-/// Builds one page with at most `limit` partitions.
+/// Builds one page with at most `limit` partitions, from the cursor of the request on. If more follow, the response has
+/// the cursor for the next page. Topics that are not visible are left out.
 fn describe(
     image: &Image,
     request: &DescribeTopicPartitionsRequest,
     limit: usize,
     mut is_visible: impl FnMut(&str) -> bool,
 ) -> DescribeTopicPartitionsResponse {
-    let (from, first) = match &request.cursor {
+    let (first_topic, first_partition) = match &request.cursor {
         Some(cursor) => (cursor.topic_name.as_str(), cursor.partition_index),
         None => ("", 0),
     };
     let response = DescribeTopicPartitionsResponse::default();
-    let is_listed = request.topics.is_empty() || request.topics.iter().any(|t| t.name.as_str() == from);
-    if first < 0 || (request.cursor.is_some() && !is_listed) {
+    let is_first_topic_requested =
+        request.topics.is_empty() || request.topics.iter().any(|t| t.name.as_str() == first_topic);
+    if first_partition < 0 || (request.cursor.is_some() && !is_first_topic_requested) {
         let refused = request.topics.iter().map(|t| failed(t.name.clone(), ErrorCode::INVALID_REQUEST));
         return response.with_topics(refused.collect());
     }
 
-    let mut names = names(image, request, from);
+    let mut names = names(image, request, first_topic);
     names.retain(|name| is_visible(name));
 
     let mut topics = Vec::new();
     let mut left = limit;
     for name in names {
-        let start = if name == from { first } else { 0 };
+        let start = if name == first_topic { first_partition } else { 0 };
         if left == 0 {
             return response.with_topics(topics).with_next_cursor(Some(cursor(&name, start)));
         }

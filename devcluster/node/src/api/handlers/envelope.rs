@@ -22,7 +22,8 @@ use crate::event::Listener;
 use crate::network::conns::{Conns, Origin};
 use crate::request::{Context, Sender};
 
-/// Checks an Envelope, and returns the request in it.
+/// Checks an Envelope, and returns the request in it. That request is registered as pending with the original client as
+/// its sender, so that its response is wrapped in the response to the Envelope.
 pub(crate) fn open(
     is_active_controller: bool,
     conns: &mut Conns,

@@ -24,7 +24,7 @@ use crate::view::ClusterView;
 /// First version that identifies topics by id.
 const FIRST_BY_ID: i16 = 13;
 
-/// Handles Fetch on the broker listener.
+/// Handles Fetch on the broker listener. Also updates the fetch session, and records the progress of a follower.
 pub(crate) fn handle(
     view: &ClusterView<'_>,
     replicas: &mut Replicas,
@@ -48,9 +48,11 @@ pub(crate) fn handle(
     let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes).min(allowed_bytes);
 
     let access = view.access(ctx);
-    let as_follower = request.replica.filter(|replica| replica.id.0 >= 0).map(|_| access.require_broker());
+    // A follower needs the rights of a broker, which are checked once. A consumer needs Read on each topic.
+    let follower = request.replica.filter(|replica| replica.id.0 >= 0);
+    let follower_access = follower.map(|_| access.require_broker());
     let target = |(topic, asked): (TopicRef, FetchPartition)| {
-        let allowed = match (ctx.injected_error(&topic, asked.index, Timing::Before), as_follower) {
+        let allowed = match (ctx.injected_error(&topic, asked.index, Timing::Before), follower_access) {
             (Some(code), _) => Err(code),
             (None, Some(allowed)) => allowed.map_err(|_| ErrorCode::TOPIC_AUTHORIZATION_FAILED),
             (None, None) => access.require_on_topic(AclOperation::Read, &topic, view.image),

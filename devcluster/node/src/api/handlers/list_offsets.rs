@@ -160,6 +160,8 @@ impl Requester {
     }
 }
 
+/// Looks up the offset that a request asks for in one partition: by timestamp, or at a special position such as the
+/// earliest or the latest.
 fn list_offset(
     image: &Image,
     replicas: &Replicas,
@@ -168,19 +170,24 @@ fn list_offset(
     requester: &Requester,
 ) -> Result<Found, ErrorCode> {
     let wanted = wanted(asked.timestamp, requester.version)?;
-    let who = if requester.replica_id == DEBUGGING_CONSUMER {
+    let allowed = if requester.replica_id == DEBUGGING_CONSUMER {
         AllowedReplicas::Any
     } else {
         AllowedReplicas::Leader
     };
-    let (_, partition) =
-        replicas.answering_partition(image, topic, asked.partition_index, asked.current_leader_epoch, who)?;
+    let (_, partition) = replicas.answering_partition(
+        image,
+        topic,
+        asked.partition_index,
+        asked.current_leader_epoch,
+        allowed,
+    )?;
 
-    let bound = requester.bound(partition);
+    let visible_end = requester.bound(partition);
     match wanted {
         Wanted::Latest => {
             requester.check_available(partition)?;
-            Ok(Found::end(bound, Some(partition.assignment.leader_epoch)))
+            Ok(Found::end(visible_end, Some(partition.assignment.leader_epoch)))
         }
         Wanted::Earliest => {
             let start = partition.log.start_offset();
@@ -189,9 +196,11 @@ fn list_offset(
             Ok(Found::end(start, epoch))
         }
         Wanted::Tiered => Ok(Found::NOTHING),
-        Wanted::MaxTimestamp => by_timestamp(partition.log.max_timestamp_offset(bound), requester, partition),
+        Wanted::MaxTimestamp => {
+            by_timestamp(partition.log.max_timestamp_offset(visible_end), requester, partition)
+        }
         Wanted::At(timestamp) => {
-            by_timestamp(partition.log.offset_for_timestamp(timestamp, bound), requester, partition)
+            by_timestamp(partition.log.offset_for_timestamp(timestamp, visible_end), requester, partition)
         }
     }
 }

@@ -36,7 +36,7 @@ const FIRST_WITH_LISTENER_ERRORS: i16 = 6;
 /// First version that can request topics by id.
 const FIRST_BY_ID: i16 = 12;
 
-/// Handles Metadata.
+/// Handles Metadata. May also start the automatic creation of unknown topics.
 pub(crate) fn handle(
     view: &ClusterView<'_>,
     auto_create: &mut AutoCreate,
@@ -236,6 +236,7 @@ pub(crate) fn reachable_leader(image: &Image, partition: &Partition) -> Result<N
     Ok(leader)
 }
 
+/// Describes a partition in the form that this version of Metadata has.
 fn partition(
     image: &Image,
     index: PartitionId,
@@ -251,10 +252,9 @@ fn partition(
     let replicas = reachable(&partition.replicas);
     let isr = reachable(&partition.isr);
 
+    let omits_replicas = replicas.len() < partition.replicas.len() || isr.len() < partition.isr.len();
     let (leader, error) = match reachable_leader(image, partition) {
-        Ok(leader) if replicas.len() < partition.replicas.len() || isr.len() < partition.isr.len() => {
-            (Some(leader), ErrorCode::REPLICA_NOT_AVAILABLE)
-        }
+        Ok(leader) if omits_replicas => (Some(leader), ErrorCode::REPLICA_NOT_AVAILABLE),
         Ok(leader) => (Some(leader), ErrorCode::NONE),
         Err(ErrorCode::LISTENER_NOT_FOUND) if version < FIRST_WITH_LISTENER_ERRORS => {
             (None, ErrorCode::LEADER_NOT_AVAILABLE)

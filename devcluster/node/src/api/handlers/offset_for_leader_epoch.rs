@@ -40,6 +40,7 @@ pub(crate) fn handle(
             let wanted = LeaderEpoch::from_wire(asked.leader_epoch);
             match found {
                 Ok((_, partition)) if partition.is_leader() => with_epoch_end(answer, &partition.log, wanted),
+                // Without a leader, every replica answers, so that the controller can compare the logs.
                 Ok((_, partition)) if is_from_node && partition.assignment.leader.is_none() => {
                     with_records_end(answer, &partition.log, wanted)
                 }

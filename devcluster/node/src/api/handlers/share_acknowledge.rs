@@ -45,7 +45,7 @@ pub(crate) fn handle(
     for topic in &mut request.topics {
         topic.partitions.retain(|p| !p.acknowledgement_batches.is_empty());
     }
-    let asked = acknowledgements!(request.topics).collect();
+    let acknowledgements = acknowledgements!(request.topics).collect();
 
     let renews = request.is_renew_ack;
     let ends_session = request.share_session_epoch == ENDS;
@@ -56,8 +56,6 @@ pub(crate) fn handle(
         ends_session,
         stage: Stage::Acknowledge,
     };
-    driver.begin_share_request(
-        ctx.token,
-        NewShareRequest { request, acknowledgements: asked, renews, is_late: false },
-    )
+    driver
+        .begin_share_request(ctx.token, NewShareRequest { request, acknowledgements, renews, is_late: false })
 }

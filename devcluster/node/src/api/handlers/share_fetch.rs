@@ -53,7 +53,8 @@ macro_rules! acknowledgements {
 }
 pub(super) use acknowledgements;
 
-/// Handles ShareFetch.
+/// Handles ShareFetch: updates the share session, applies the acknowledgements, and fetches records. A request that ends
+/// the session or renews locks fetches nothing.
 pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: ShareFetchRequest) -> Answer {
     let view = &driver.quorum.view(driver.env);
     let member = match member(view, request.group_id.as_ref(), request.member_id.as_ref()) {
@@ -71,15 +72,18 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
 
     let quota = view.quotas.of(ctx, QuotaKind::Fetch);
     request.max_bytes = request.max_bytes.min(view.quotas.max_fetch_bytes(quota.as_ref(), view.now.mono));
-    let asked = acknowledgements!(request.topics);
-    let asked: Vec<Asked> =
-        asked.filter(|(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty())).collect();
+    // `None` stands for acknowledgements of an unknown type. They are kept, so that they get an error.
+    let has_acknowledgements = |(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty());
+    let acknowledgements: Vec<Asked> =
+        acknowledgements!(request.topics).filter(has_acknowledgements).collect();
 
-    let change = session_change(&request, !asked.is_empty());
+    let change = session_change(&request, !acknowledgements.is_empty());
     let max_sessions = view.configs().broker_i64("group.share.max.share.sessions");
     let max_sessions = usize::try_from(max_sessions).unwrap_or(usize::MAX);
     let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let deadline = view.now.mono + max_wait;
+
+    // The response names the partitions that are new in the session, so they are found before it is updated.
     let known = if change.epoch == BEGINS { &[] } else { driver.shares.sessions.partitions(&member) };
     let is_new = |key: &PartitionKey| !known.contains(key) && !change.forgotten.contains(key);
     let added = change.added.iter().copied().filter(is_new).collect();
@@ -92,26 +96,32 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
         let denied = || access.require_on_topic(AclOperation::Read, &topic, view.image).err();
         ctx.injected_error(&topic, key.partition, Timing::Before).or_else(denied).map(|code| (*key, code))
     };
-    let (stage, mut asked) = match partitions {
+    let (stage, mut acknowledgements) = match partitions {
+        // This error is delayed, so that the member does not repeat the request at once.
         Err(code) if code == ErrorCode::SHARE_SESSION_LIMIT_REACHED => {
             (Stage::Refused { code, at: deadline }, Vec::new())
         }
         Err(code) => return refused(code),
-        Ok(_) if ends_session || request.is_renew_ack => (Stage::Fetched(Vec::new()), asked),
+        Ok(_) if ends_session || request.is_renew_ack => (Stage::Fetched(Vec::new()), acknowledgements),
         Ok(partitions) => {
             let mut wait = ShareFetchWait { added, ..wait(view, &request, &member, partitions) };
-            wait.partitions.retain(|key| denial(key).map(|denied| wait.denied.push(denied)).is_none());
-            (Stage::Fetching(wait), asked)
+            wait.partitions.retain(|key| {
+                let Some(denied) = denial(key) else { return true };
+                wait.denied.push(denied);
+                false
+            });
+            (Stage::Fetching(wait), acknowledgements)
         }
     };
 
+    // Acknowledgements for denied partitions get the error and are not applied.
     let mut outcomes = Outcomes::default();
-    outcomes.codes.extend(asked.iter().filter_map(|(key, _)| denial(key)));
-    asked.retain(|(key, _)| !outcomes.codes.contains_key(key));
+    outcomes.codes.extend(acknowledgements.iter().filter_map(|(key, _)| denial(key)));
+    acknowledgements.retain(|(key, _)| !outcomes.codes.contains_key(key));
 
     let renews = request.is_renew_ack;
     let request = ShareRequest { member, local: ctx.local.clone(), outcomes, ends_session, stage };
-    let request = NewShareRequest { request, acknowledgements: asked, renews, is_late: max_wait.is_zero() };
+    let request = NewShareRequest { request, acknowledgements, renews, is_late: max_wait.is_zero() };
     driver.begin_share_request(ctx.token, request)
 }
 

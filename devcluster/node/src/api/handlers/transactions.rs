@@ -113,6 +113,8 @@ pub(crate) fn add_partitions(
         ]
     };
 
+    // Both lists have one entry for each transaction. A part is a request to its coordinator, or as `Err` the response
+    // that is already known.
     let mut named = Vec::new();
     let mut parts = Vec::new();
     for transaction in transactions {
@@ -161,6 +163,7 @@ pub(in crate::api) fn authorize_partitions(
         return Ok(&[]);
     }
 
+    // No partition is added. Those that are neither denied nor unknown keep OPERATION_NOT_ATTEMPTED.
     denied.sort_unstable();
     let not_attempted = ErrorCode::OPERATION_NOT_ATTEMPTED.into();
     let mut response = RequestKind::from(request.clone()).refuse_with_items(&not_attempted, *version);
@@ -171,10 +174,8 @@ pub(in crate::api) fn authorize_partitions(
         if denied.binary_search(&name.as_str()).is_ok() {
             return Some(ErrorCode::TOPIC_AUTHORIZATION_FAILED.into());
         }
-        image
-            .partition_by_name(name, (*index).into())
-            .is_none()
-            .then(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
+        let is_unknown = image.partition_by_name(name, (*index).into()).is_none();
+        is_unknown.then(|| ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
     });
     Err(Denial::Response(Box::new(response)))
 }
