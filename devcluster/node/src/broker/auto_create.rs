@@ -184,7 +184,8 @@ impl AutoCreate {
         }
     }
 
-    /// Handles the response of the controller. Without a response, the topics are requested again later.
+    /// Handles the response of the controller. Without a response, the topics are requested again later. A topic that the
+    /// controller refuses is dropped and logged. If it has its own settings, the reason is also stored.
     pub(crate) fn answered(&mut self, env: &mut Env, response: Option<ResponseKind>) {
         let now = env.now.mono;
 

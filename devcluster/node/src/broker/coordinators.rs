@@ -209,7 +209,8 @@ pub(crate) trait CoordinatorDriver {
         }
     }
 
-    /// Appends records of a shard to its partition as one batch, in a transaction if `transaction` is set.
+    /// Appends records of a shard to its partition as one batch, in a transaction if `transaction` is set. The shard gets
+    /// the result under `id`: an error at once, and otherwise after the replication.
     fn append_of_shard(
         &mut self,
         led: Leadership,
@@ -239,7 +240,10 @@ pub(crate) trait CoordinatorDriver {
                 let first = Offset(end.0 - count);
                 let owner = Owner::Coordinator(ShardAppend { kind: Self::Shard::KIND, partition, id, first });
                 // The shards have their own timeouts for requests.
-                driver.replicas.appends.add(key, end, epoch, owner, Mono(u64::MAX));
+                let no_deadline = Mono(u64::MAX);
+                driver.replicas.appends.add(key, end, epoch, owner, no_deadline);
+
+                // The transaction is in the log now, so its further writes need no verification.
                 if let (Some(producer), Some(partition)) = (transaction, driver.replicas.untouched(key)) {
                     partition.verified.transaction_began(producer.id);
                 }

@@ -145,6 +145,7 @@ impl BrokerDriver<'_> {
         }
     }
 
+    /// Sends the registration or the next heartbeat to the controller, if one is due.
     fn heartbeat(&mut self) {
         let Broker { lifecycle, is_serving, .. } = self.broker;
         let now = self.env.now;
@@ -154,20 +155,20 @@ impl BrokerDriver<'_> {
 
         let applied = self.quorum.applied();
         let committed = self.quorum.committed();
-        let registered = lifecycle.epoch().is_some_and(|epoch| {
+        let is_registration_applied = lifecycle.epoch().is_some_and(|epoch| {
             self.quorum.image().broker(self.env.config.node_id).is_some_and(|b| b.epoch == epoch)
         });
-        let ready = registered && applied >= committed && *is_serving;
+        let is_ready = is_registration_applied && applied >= committed && *is_serving;
 
         let features = features::of_broker();
-        let log_dirs = self.env.log_dirs.ids(true);
+        let online_dirs = self.env.log_dirs.ids(true);
         let identity = Identity {
             config: &self.env.config,
             listeners: &self.env.settings.listeners,
-            log_dirs: &log_dirs,
+            log_dirs: &online_dirs,
             features: &features,
         };
-        let Some(mut request) = lifecycle.request(&identity, applied, ready, now) else { return };
+        let Some(mut request) = lifecycle.request(&identity, applied, is_ready, now) else { return };
 
         let tag = match &mut request {
             RequestKind::BrokerHeartbeat(beat) => {

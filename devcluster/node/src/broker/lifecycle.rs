@@ -205,7 +205,7 @@ impl Lifecycle {
         }
     }
 
-    /// Handles the response to a heartbeat.
+    /// Handles the response to a heartbeat, and schedules the next request. Returns the change that the broker must act on.
     pub(crate) fn heartbeat(
         &mut self,
         response: &BrokerHeartbeatResponse,
