@@ -102,8 +102,8 @@ impl ReplicaDriver<'_> {
         true
     }
 
-    /// Opens the log of a partition with the data from the checkpoints. If that fails, its log directory goes offline,
-    /// or the node stops.
+    /// Opens the log of a partition with the data from the checkpoints, and returns it with its high watermark. If that
+    /// fails, its log directory goes offline, or the node stops.
     fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<OpenedLog> {
         let name = (topic.to_owned(), key.partition);
         let config = LogConfig::clone(&self.partition_settings(topic).log);

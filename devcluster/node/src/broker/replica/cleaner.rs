@@ -111,7 +111,8 @@ impl ReplicaDriver<'_> {
         (limits, rate / threads.max(1) as f64)
     }
 
-    /// Handles a completed segment, the end of a cleaning, or its failure.
+    /// Handles a completed segment, the end of a cleaning, or its failure. A completed segment is installed in the log,
+    /// and an unfinished cleaning goes back to the driver.
     pub(crate) fn cleaned(
         &mut self,
         token: CleaningToken,
@@ -143,8 +144,8 @@ impl ReplicaDriver<'_> {
                 }
                 self.schedule_reap(key);
                 let threads = self.view().configs().broker_i64("log.cleaner.threads");
-                let (_, rate) = self.cleaner_limits(usize::try_from(threads).unwrap_or(1));
-                self.hand_to_driver(key, cleaning, rate);
+                let (_, max_bytes_per_second) = self.cleaner_limits(usize::try_from(threads).unwrap_or(1));
+                self.hand_to_driver(key, cleaning, max_bytes_per_second);
             }
             Ok((cleaning, CleaningStep::Working { .. })) => self.hand_to_driver(key, cleaning, f64::MAX),
             Err(error) => {

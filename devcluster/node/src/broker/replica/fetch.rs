@@ -52,6 +52,7 @@ pub(crate) fn follower_progress(
     for target in targets {
         let Ok(key) = target.found else { continue };
         let Some(partition) = replicas.get(key) else { continue };
+        // Only a valid position in a log that agrees with the leader's counts as progress.
         if check(partition, target, Some(replica), FIRST_WITH_LEADER).is_err()
             || diverging(partition, &target.asked).is_some()
             || target.asked.fetch_offset < partition.log.start_offset()
@@ -89,7 +90,8 @@ pub(crate) fn follower_progress(
     }
 }
 
-/// Answers a fetch if it has enough data or has timed out. Otherwise it waits.
+/// Reads the partitions of a fetch, and answers it if it has enough data, an error or a redirection, or if `give_up`
+/// is set. Otherwise it waits, and is read again later. The bytes of an answer are charged to the fetch quota.
 pub(crate) fn complete_fetch(
     view: &ClusterView<'_>,
     replicas: &mut Replicas,
@@ -99,24 +101,25 @@ pub(crate) fn complete_fetch(
 ) -> Answer {
     let mut left = wait.max_bytes;
     let mut bytes = 0;
-    let mut urgent = give_up;
+    let mut must_answer = give_up;
     let mut answers = Vec::with_capacity(wait.targets.len());
     if wait.replica.is_some() {
         replicas.leader_throttle.refresh(view);
     }
 
     for target in &wait.targets {
-        let answer = fetch_within_throttle(view, replicas, &wait, target, left, bytes == 0);
+        let at_least_one = bytes == 0;
+        let answer = fetch_within_throttle(view, replicas, &wait, target, left, at_least_one);
         let size = answer.records.as_ref().map_or(0, Piece::len);
         bytes += size;
         left = left.saturating_sub(size);
-        urgent |= !answer.error.is_ok()
+        must_answer |= !answer.error.is_ok()
             || answer.diverging_epoch.is_some()
             || answer.preferred_read_replica.is_some();
         answers.push(answer);
     }
 
-    if !urgent && bytes < wait.min_bytes {
+    if !must_answer && bytes < wait.min_bytes {
         replicas.fetches.add(token, wait);
         return Answer::Later;
     }
@@ -166,13 +169,16 @@ fn fetch_within_throttle(
     answer
 }
 
+/// Reads up to `bytes_left` from one partition. With `at_least_one`, the first batch is returned even if it is larger.
+///
+/// Instead of records, the result may have an error, the point where the fetcher's log diverges, or a nearer replica.
 fn fetch_partition(
     view: &ClusterView<'_>,
     replicas: &Replicas,
     wait: &FetchWait,
     target: &Target,
-    left: usize,
-    first: bool,
+    bytes_left: usize,
+    at_least_one: bool,
 ) -> FetchPartitionResponse<Piece> {
     let failed = |error| FetchPartitionResponse {
         index: target.asked.index,
@@ -222,8 +228,8 @@ fn fetch_partition(
 
     let bound = wait.bound(partition);
     if from < bound {
-        let max_bytes = usize::try_from(target.asked.max_bytes).unwrap_or(0).min(left);
-        let span = Span { from, below: bound, max_bytes, at_least_one: first };
+        let max_bytes = usize::try_from(target.asked.max_bytes).unwrap_or(0).min(bytes_left);
+        let span = Span { from, below: bound, max_bytes, at_least_one };
         // Records requested by a follower may be truncated while they are being sent, so they are not sent from the
         // file.
         let in_file_from = if wait.replica.is_none() { SENT_FROM_FILE_BYTES } else { usize::MAX };
@@ -262,6 +268,8 @@ fn is_settled(
         && partition.maximal_isr_contains(follower.id)
 }
 
+/// Builds the response from one answer for each target, with hints about new leaders. Stores the answers in the fetch
+/// session. An incremental response omits the partitions that have not changed.
 fn fetch_response(
     view: &ClusterView<'_>,
     replicas: &mut Replicas,
@@ -281,12 +289,16 @@ fn fetch_response(
             }
         }
 
+        // A settled partition has no news for the follower, so its session skips it until it changes.
         let is_settled = wait.replica.is_some_and(|follower| is_settled(replicas, follower, target, &answer));
-        if wait.session_id != 0 {
+        let has_session = wait.session_id != 0;
+        if has_session {
             if is_settled {
                 replicas.fetch_sessions.settled(wait.session_id, &target.topic, target.asked.index);
             }
-            if !replicas.fetch_sessions.remember(wait.session_id, wait.incremental, &target.topic, &answer) {
+            let must_be_sent =
+                replicas.fetch_sessions.remember(wait.session_id, wait.incremental, &target.topic, &answer);
+            if !must_be_sent {
                 continue;
             }
         }

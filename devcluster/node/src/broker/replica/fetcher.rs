@@ -178,15 +178,17 @@ fn changes(
 ) -> FetchRequest {
     let mut topics: Vec<FetchTopic> = Vec::new();
     let mut forgotten: Vec<ForgottenTopic> = Vec::new();
-    let mut left = if fetcher.is_session_refused { usize::MAX } else { MAX_CHANGES };
-    while left > 0 {
+    // Without a session, each request must contain all partitions.
+    let mut changes_left = if fetcher.is_session_refused { usize::MAX } else { MAX_CHANGES };
+    while changes_left > 0 {
         let Some(key) = fetcher.changed.pop_first() else { break };
         let topic = TopicRef::Id(key.topic);
         let is_fetched = fetcher.partitions.get(&key) == Some(&State::Fetching);
         let partition = if is_fetched { partitions.get(&key) } else { None };
         let Some(partition) = partition else {
+            // The partition is not fetched at present, so the leader must remove it from the session.
             if fetcher.in_session.remove(&key).is_some() {
-                left -= 1;
+                changes_left -= 1;
                 match forgotten.last_mut().filter(|last| last.topic == topic) {
                     Some(last) => last.partitions.push(key.partition),
                     None => forgotten.push(ForgottenTopic { topic, partitions: vec![key.partition] }),
@@ -196,8 +198,9 @@ fn changes(
         };
 
         let wanted = position(partition, max_bytes);
-        if fetcher.in_session.insert(key, wanted) != Some(wanted) {
-            left -= 1;
+        let previous = fetcher.in_session.insert(key, wanted);
+        if previous != Some(wanted) {
+            changes_left -= 1;
             let wanted = wanted.to_request(key.partition);
             match topics.last_mut().filter(|last| last.topic == topic) {
                 Some(last) => last.partitions.push(wanted),
@@ -308,6 +311,7 @@ impl ReplicaDriver<'_> {
         }
     }
 
+    /// Sends the next fetch to a leader. Returns false if its address is unknown or there is nothing to fetch.
     fn send_fetch(&mut self, leader: NodeId, epoch: Option<BrokerEpoch>) -> bool {
         let address =
             self.quorum.image().broker(leader).and_then(node_endpoint).map(|e| (e.host.clone(), e.port));
@@ -331,6 +335,7 @@ impl ReplicaDriver<'_> {
         // If there are more changes, the leader answers immediately, and the next request contains them.
         let mut wait =
             if fetcher.changed.is_empty() { self.env.settings.replica_fetch_wait } else { Duration::ZERO };
+        // In the profile `fast`, the fetch ends in time for the first paused partition to resume.
         if self.env.settings.hints
             && let Some((resume_at, _)) = fetcher.paused.first()
         {
@@ -354,7 +359,8 @@ impl ReplicaDriver<'_> {
         true
     }
 
-    /// Handles the response of a leader, or the failure of the request.
+    /// Handles the response of a leader, or the failure of the request: updates the fetch session and appends the
+    /// records. A response with an earlier `generation` belongs to an abandoned request and is ignored.
     pub(crate) fn replica_fetched(
         &mut self,
         leader: NodeId,
@@ -380,9 +386,10 @@ impl ReplicaDriver<'_> {
         };
         if !response.error.is_ok() {
             fetcher.forget_session();
-            if response.error != ErrorCode::FETCH_SESSION_ID_NOT_FOUND
-                && response.error != ErrorCode::INVALID_FETCH_SESSION_EPOCH
-            {
+            // A lost session is replaced at once. Other errors are retried after a pause.
+            let is_session_lost = response.error == ErrorCode::FETCH_SESSION_ID_NOT_FOUND
+                || response.error == ErrorCode::INVALID_FETCH_SESSION_EPOCH;
+            if !is_session_lost {
                 fetcher.retry_at = Some(retry_at);
             }
             return;
@@ -401,7 +408,8 @@ impl ReplicaDriver<'_> {
         let has_refusal = answers.any(|answer| !answer.error.is_ok());
         fetcher.refusals = fetcher.refusals.saturating_add(has_refusal.into());
         self.copy(leader, response);
-        // The partitions are removed only now, because they are needed to interpret the response.
+        // Without a session, the next request must repeat all partitions. They are removed only now, because they are
+        // needed to interpret the response.
         if is_sessionless && let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) {
             fetcher.changed.extend(std::mem::take(&mut fetcher.in_session).into_keys());
         }
@@ -420,6 +428,8 @@ impl ReplicaDriver<'_> {
         }
     }
 
+    /// Applies the leader's answer for one partition to its log. After an error, the partition is paused, or marked as
+    /// fenced if its leader epoch is outdated.
     fn copy_partition(&mut self, leader: NodeId, key: PartitionKey, answer: FetchPartitionResponse) {
         let replicas = &mut *self.replicas;
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
@@ -438,10 +448,12 @@ impl ReplicaDriver<'_> {
             return;
         }
 
-        match answer.error {
-            ErrorCode::NONE if self.copy_records(key, &answer) => return,
-            ErrorCode::OFFSET_OUT_OF_RANGE => self.out_of_range(key, &answer),
-            _ => {}
+        let is_copied = answer.error == ErrorCode::NONE && self.copy_records(key, &answer);
+        if is_copied {
+            return;
+        }
+        if answer.error == ErrorCode::OFFSET_OUT_OF_RANGE {
+            self.out_of_range(key, &answer);
         }
 
         let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) else { return };
@@ -450,17 +462,18 @@ impl ReplicaDriver<'_> {
             fetcher.changed.insert(key);
         } else {
             let longest = self.env.settings.replica_fetch_backoff;
-            // A new leader may learn of its partition a moment after its followers.
-            let early =
+            // A new leader may learn of its partition a moment after its followers. The profile `fast` therefore starts
+            // with a short pause, which doubles with each refusal.
+            let growing =
                 FIRST_BACKOFF.saturating_mul(2_u32.saturating_pow(fetcher.refusals.saturating_sub(1)));
-            let is_early = self.env.settings.hints && fetcher.refusals > 0;
-            let backoff = if is_early { early.min(longest) } else { longest };
+            let retries_early = self.env.settings.hints && fetcher.refusals > 0;
+            let backoff = if retries_early { growing.min(longest) } else { longest };
             fetcher.pause(key, self.env.now.mono + backoff);
         }
     }
 
-    /// Appends records from the leader, or truncates the log where it diverges. Returns `false` if the batches are
-    /// invalid.
+    /// Appends records from the leader and adopts its log start offset and high watermark, or truncates the log where it
+    /// diverges. Returns `false` only if the batches are invalid. A storage error is handled here.
     fn copy_records(&mut self, key: PartitionKey, answer: &FetchPartitionResponse) -> bool {
         let now = self.env.now;
         #[cfg(feature = "mutants")]
@@ -469,6 +482,7 @@ impl ReplicaDriver<'_> {
         let label = format!("{}-{}", partition.topic, key.partition);
         let recovery_point = partition.log.recovery_point();
 
+        // The closure catches the errors, because the checkpoint below must be written even after a failure.
         let result = (|| {
             if let Some(diverging) = answer.diverging_epoch {
                 let to = partition.divergence_point(diverging.epoch, diverging.end_offset);

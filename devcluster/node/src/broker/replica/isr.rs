@@ -72,7 +72,7 @@ impl ReplicaDriver<'_> {
         });
     }
 
-    /// Sends the waiting changes, unless a request is pending.
+    /// Sends the waiting changes, unless a request is pending. `epoch` is `None` while the broker is not registered.
     pub(crate) fn send_isr_changes(&mut self, epoch: Option<BrokerEpoch>) {
         let now = self.env.now.mono;
         let has_controller = self.quorum.leader().is_some();
@@ -108,6 +108,8 @@ impl ReplicaDriver<'_> {
         }
     }
 
+    /// Builds a request with the pending ISR changes of these partitions, and marks the changes as sent. Also returns the
+    /// partitions in the request: those that this broker still leads and that still have a change.
     fn alter_partition(
         &mut self,
         epoch: BrokerEpoch,
@@ -127,7 +129,7 @@ impl ReplicaDriver<'_> {
             data.partition_index = key.partition.0;
             data.leader_epoch = assignment.leader_epoch.0;
             data.partition_epoch = assignment.partition_epoch;
-            data.leader_recovery_state = 0;
+            data.leader_recovery_state = 0; // RECOVERED
             data.new_isr_with_epochs = change
                 .isr
                 .iter()
@@ -188,7 +190,8 @@ impl ReplicaDriver<'_> {
         }
     }
 
-    /// Handles the result for one partition. Returns `true` if the change must be sent again.
+    /// Handles the result for one partition. `isr` and `epochs` are the state that the controller has confirmed. Returns
+    /// `true` if the change must be sent again.
     fn isr_answer(
         &mut self,
         key: PartitionKey,

@@ -62,6 +62,7 @@ impl LastSettings {
 fn of_topic(scope: &Scope<'_>, topic: &str) -> LogConfig {
     let number = |key: &str| scope.topic_i64(topic, key);
     let bytes = |key: &str| u32::try_from(number(key)).unwrap_or(u32::MAX);
+    // A negative value, such as -1 for "unlimited", becomes `None`.
     let span = |key: &str| u64::try_from(number(key)).ok().map(Duration::from_millis);
     let forever = Duration::MAX;
     let text = |key: &str| scope.topic(topic, key);

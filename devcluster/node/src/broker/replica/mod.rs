@@ -288,10 +288,12 @@ impl Replicas {
 
     /// Closes all logs and writes the checkpoints for a clean start to each directory.
     pub(crate) fn close(mut self, disk: &dyn Disk, dirs: &[PathBuf]) -> Result<(), LogError> {
+        // The checkpoints are built from the index, so it must be up to date.
         for key in std::mem::take(&mut self.touched) {
             self.index.update(key, self.partitions.get(&key).map(Box::as_ref));
         }
 
+        // The offsets are read now, and written only after the logs are on disk.
         let mut checkpoints = Vec::new();
         for dir in dirs {
             let cleaned = self.offsets_in(dir, |p| p.log.cleaned_to());
@@ -305,6 +307,7 @@ impl Replicas {
             checkpoints.extend(all.map(|(file, offsets)| (dir.join(file), offsets)));
         }
 
+        // One sync for each directory is much faster than one for each log.
         for (_, partition) in std::mem::take(&mut self.partitions) {
             partition.log.close_unsynced()?;
         }

@@ -27,7 +27,8 @@ enum Progress {
 }
 
 impl ReplicaDriver<'_> {
-    /// Starts to move a log to another directory. An earlier move of the log is cancelled.
+    /// Starts to move a log to another directory. An earlier move of the log is cancelled, unless it has the same target.
+    /// If the log is already in `to`, no new move starts.
     pub(crate) fn move_log(&mut self, key: PartitionKey, to: &Path) {
         let Some(partition) = self.replicas.get(key) else { return };
         let stays = partition.log.dir().starts_with(to);
@@ -98,6 +99,8 @@ impl ReplicaDriver<'_> {
         self.replicas.moves.next_at = Some(next_at);
     }
 
+    /// Appends the next part of a log to its copy. Returns `Complete` if there was nothing left to copy. Cancels the move
+    /// if the partition is gone.
     fn copy_slice(&mut self, key: PartitionKey) -> Result<Progress, LogError> {
         let now = self.env.now;
         let replicas = &mut *self.replicas;
@@ -109,6 +112,7 @@ impl ReplicaDriver<'_> {
 
         let start = partition.log.start_offset();
         let end = partition.log.end_offset();
+        // The copy starts again if the original was truncated, or has deleted the records that come next.
         if copy.truncations != partition.log.truncations() || copy.log.end_offset() < start {
             copy.truncations = partition.log.truncations();
             copy.log.truncate_fully_and_start_at(start)?;
@@ -131,7 +135,8 @@ impl ReplicaDriver<'_> {
         Ok(Progress::Behind)
     }
 
-    /// Replaces a log by its complete copy. Nothing is appended during this call.
+    /// Replaces a log by its complete copy, and schedules the deletion of the original. Nothing is appended during this
+    /// call. Does nothing while the log is being cleaned; the next tick tries again.
     fn finish_move(&mut self, key: PartitionKey) -> Result<(), LogError> {
         let now = self.env.now;
         let replicas = &mut *self.replicas;
@@ -145,6 +150,7 @@ impl ReplicaDriver<'_> {
         let cleaned_to = partition.log.cleaned_to();
         let high_watermark = partition.high_watermark();
 
+        // The copy is closed, gets the directory name of a regular log, and is opened again.
         let Some(copy) = replicas.moves.copies.remove(&key) else { return Ok(()) };
         let from = copy.log.dir().to_owned();
         copy.log.close(true)?;

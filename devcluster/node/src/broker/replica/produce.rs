@@ -48,7 +48,8 @@ struct Replicating {
     position: (usize, usize),
 }
 
-/// Appends the batches of a request, except those for partitions that the transaction coordinator rejected.
+/// Appends the batches of a request, except those for partitions that the transaction coordinator rejected. With
+/// `acks=all`, the response waits for their replication.
 pub(crate) fn append(
     view: &ClusterView<'_>,
     replicas: &mut Replicas,
@@ -57,7 +58,7 @@ pub(crate) fn append(
     refused_writes: &RefusedPartitions,
 ) -> Answer {
     let access = view.access(ctx);
-    let refused = match request.acks {
+    let request_error = match request.acks {
         _ if !allows_transaction(&access, request) => Some(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED),
         -1..=1 => None,
         _ => Some(ErrorCode::INVALID_REQUIRED_ACKS),
@@ -68,20 +69,21 @@ pub(crate) fn append(
     let mut response = ProduceResponse { throttle_time_ms, ..ProduceResponse::default() };
     let mut replicating = Vec::new();
     for topic in &request.topics {
-        let refused =
-            refused.or_else(|| access.require_on_topic(AclOperation::Write, &topic.topic, view.image).err());
+        let topic_error = request_error
+            .or_else(|| access.require_on_topic(AclOperation::Write, &topic.topic, view.image).err());
         let mut answers = Vec::with_capacity(topic.partitions.len());
         for partition in &topic.partitions {
             let position = (response.topics.len(), answers.len());
             let injected =
                 |timing| ctx.injected_error(&topic.topic, partition.index, timing).map(Failure::injected);
-            let appended = match injected(Timing::Before).or_else(|| refused.map(Failure::code)) {
+            let appended = match injected(Timing::Before).or_else(|| topic_error.map(Failure::code)) {
                 Some(failure) => Err(failure),
                 None => produce(view, replicas, &writing, &topic.topic, partition),
             };
             answers.push(match appended {
                 Ok((answer, key, epoch, end)) => {
                     replicating.push(Replicating { key, end, epoch, position });
+                    // A fault rule may report an error although the batch was appended.
                     injected(Timing::After).map_or(answer, |failure| failure.answer(partition))
                 }
                 Err(failure) => failure.answer(partition),
@@ -114,6 +116,8 @@ struct Writing<'a> {
     refused_writes: &'a RefusedPartitions,
 }
 
+/// Checks the batch for one partition, appends it, and advances the high watermark if possible. Returns the answer with
+/// the partition, leader epoch and end offset that are needed to wait for its replication.
 fn produce(
     view: &ClusterView<'_>,
     replicas: &mut Replicas,
@@ -135,17 +139,21 @@ fn produce(
     let Some(partition_state) = replicas.touch(key) else {
         return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
     };
+    // As in Kafka, only this client id may write to internal topics.
     if topic_name::is_internal(&partition_state.topic) && ctx.client_id != "__admin_client" {
         return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
     }
 
     let log_start = partition_state.log.start_offset();
-    partition_state.writable(acks == -1).map_err(|why| match why {
+    let needs_min_isr = acks == -1;
+    partition_state.writable(needs_min_isr).map_err(|why| match why {
         NotWritable::NotLeader => Failure::code(ErrorCode::NOT_LEADER_OR_FOLLOWER),
         NotWritable::NotEnoughReplicas => {
             Failure { log_start: Some(log_start), ..Failure::code(ErrorCode::NOT_ENOUGH_REPLICAS) }
         }
     })?;
+
+    // A transactional batch may start a transaction in this partition, which must have been verified.
     let first_write = first_write(&header, ctx.version);
     if let Some(write) = first_write {
         let checked = partition_state.check_first_write(write);

@@ -187,6 +187,8 @@ impl FetchSessions {
         implied
     }
 
+    /// Creates a session, and evicts another one if necessary. Returns its id, or 0 if there is no room. `by_id` is true
+    /// if the request identifies topics by id.
     fn open(
         &mut self,
         request: &FetchRequest,
@@ -199,6 +201,7 @@ impl FetchSessions {
             return 0;
         }
 
+        // The id is random, positive and unused.
         let id = loop {
             let id = (self.rng.next_u32() >> 1) as i32;
             if id != 0 && !self.sessions.contains_key(&id) {
@@ -250,6 +253,8 @@ impl FetchSessions {
         }
     }
 
+    /// Applies an incremental fetch to its session, and returns the partitions to read. `by_id` is true if the request
+    /// identifies topics by id. A session without partitions is closed, unless it belongs to a follower.
     fn update(
         &mut self,
         request: &FetchRequest,

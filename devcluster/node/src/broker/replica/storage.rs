@@ -32,6 +32,8 @@ impl ReplicaDriver<'_> {
         }
     }
 
+    /// Finds the directory of a partition's log, or chooses one for a new log. Other logs with the same name are set
+    /// aside. Returns `None` if the log may be in a failed directory.
     fn find_log(&mut self, key: PartitionKey, topic: &str) -> Result<Option<LogLocation>, LogError> {
         let name = layout::partition_dir(topic, key.partition);
         let candidates = self.env.log_dirs.candidates(&name);
@@ -58,10 +60,10 @@ impl ReplicaDriver<'_> {
             let assigned = partition.and_then(|partition| partition.directory(self.env.config.node_id));
             found = self.env.log_dirs.choose(topic, key.partition, assigned).map(|dir| dir.join(&name));
         }
-        Ok(found.map(|dir| {
-            self.env.log_dirs.count(&dir);
-            LogLocation { dir, is_new, is_stray }
-        }))
+        let Some(dir) = found else { return Ok(None) };
+        // New logs go to the directory with the fewest logs.
+        self.env.log_dirs.count(&dir);
+        Ok(Some(LogLocation { dir, is_new, is_stray }))
     }
 
     fn set_aside(&mut self, dir: &Path) -> Result<(), LogError> {

@@ -12,10 +12,11 @@ use super::{ReplicaDriver, Replicas, inner_start};
 const TAIL_EXPIRATION_INTERVAL: Duration = Duration::from_secs(1);
 
 impl ReplicaDriver<'_> {
-    /// Runs periodic tasks: timeouts of fetches, ISR shrinks, checkpoints, flushes, retention and the expiration of
-    /// producers and cached batches.
+    /// Runs periodic tasks: timeouts of fetches, ISR shrinks, checkpoints, flushes, retention, compaction, moves of logs,
+    /// deletion of files, and the expiration of producers and cached batches.
     pub(crate) fn tick_replicas(&mut self) {
         let now = self.env.now;
+        // `due` also schedules the next run of a task that is due.
         let is_shrink_due = due(&mut self.replicas.next_shrink, self.env.settings.replica_lag_max / 2, now);
         let are_high_watermarks_due = due(
             &mut self.replicas.next_high_watermarks,
@@ -46,6 +47,7 @@ impl ReplicaDriver<'_> {
         }
         if are_recovery_points_due {
             self.flush_rolled();
+            // This also writes the log start offsets.
             self.checkpoint_recovery_points();
         } else if are_log_starts_due {
             self.checkpoint_log_starts();

@@ -111,11 +111,12 @@ impl AppendWaits {
     ) -> Vec<(Owner, ErrorCode)> {
         let Some(waits) = self.waits.get_mut(&key) else { return Vec::new() };
         let mut decided = Vec::new();
-        let epoch = partition.filter(|p| p.is_leader()).map(|p| p.assignment.leader_epoch);
+        let led_epoch = partition.filter(|p| p.is_leader()).map(|p| p.assignment.leader_epoch);
+        // The appends are ordered by their end offsets, so the first one that is not replicated ends the search.
         while let Some(entry) = waits.first_entry() {
             let (end, number) = *entry.key();
-            let code = match (partition, epoch) {
-                (Some(p), Some(epoch)) if epoch == entry.get().epoch => {
+            let code = match partition {
+                Some(p) if led_epoch == Some(entry.get().epoch) => {
                     if p.high_watermark() < end {
                         break;
                     }
