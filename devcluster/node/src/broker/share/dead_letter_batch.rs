@@ -84,6 +84,7 @@ impl DeadLetterSource<'_> {
         max_bytes: usize,
         now_ms: i64,
     ) -> (Bytes, Offset) {
+        // The batch has at least one dead letter, so that the copy always makes progress.
         let end = originals.end.min(self.letters.end).max(from + 1);
         let mut batch = BatchBuilder::new(Offset(0));
         let mut at = from;

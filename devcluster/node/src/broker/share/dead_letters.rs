@@ -127,8 +127,9 @@ impl ShareDriver<'_> {
         let Copying { key, letters, next, .. } = copying;
         let topic = self.dead_letter_topic(&key.group).map_err(NotSent::Ever)?;
         let topic = topic.ok_or_else(|| NotSent::Yet("the topic does not exist yet".to_owned()))?;
-        let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX).max(1);
-        let index = PartitionId(key.partition.partition.0 % count);
+        // The dead letters of one source partition all go to the same partition.
+        let partition_count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX).max(1);
+        let index = PartitionId(key.partition.partition.0 % partition_count);
         let leader = topic.partitions.get(&index).and_then(|partition| partition.leader);
         let leader = leader.ok_or_else(|| NotSent::Yet(format!("partition {index} has no leader")))?;
         let max_bytes = self.view().configs().topic_i64(&topic.name, "max.message.bytes");
@@ -140,10 +141,10 @@ impl ShareDriver<'_> {
             }
             _ => Originals::none(letters.end),
         };
-        let source = self.quorum.image().topic(key.partition.topic);
+        let source_topic = self.quorum.image().topic(key.partition.topic);
         let source = DeadLetterSource {
             group: &key.group,
-            topic: source.map_or("", |topic| &topic.name),
+            topic: source_topic.map_or("", |topic| &topic.name),
             partition: key.partition.partition,
             letters,
         };

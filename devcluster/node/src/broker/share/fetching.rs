@@ -31,7 +31,8 @@ struct Read {
 }
 
 impl ShareDriver<'_> {
-    /// Acquires records for a member; `None` if it should wait for more.
+    /// Acquires records for a member; `None` if it should wait for more. It does not wait if a partition has an error, or
+    /// if `is_late` is set.
     pub(super) fn fetch_for_member(
         &mut self,
         member: &ShareMember,
@@ -42,6 +43,7 @@ impl ShareDriver<'_> {
             |key, code| FetchedPartition { key, code, records: Bytes::new(), acquired: Vec::new() };
         let mut fetched: Vec<_> = wait.denied.iter().map(|&(key, code)| without_records(key, code)).collect();
 
+        // All partitions are read first, because nothing may be acquired while the request waits for its minimum size.
         let mut readable = Vec::new();
         let max_bytes = wait.max_bytes / wait.partitions.len().max(1);
         for partition in &wait.partitions {
@@ -58,15 +60,15 @@ impl ShareDriver<'_> {
             return None;
         }
 
-        let mut left = wait.acquire.max_records;
+        let mut records_left = wait.acquire.max_records;
         for (key, read) in readable {
-            if left <= 0 {
+            if records_left <= 0 {
                 break;
             }
-            let request = AcquireRequest { max_records: left, ..wait.acquire.clone() };
+            let request = AcquireRequest { max_records: records_left, ..wait.acquire.clone() };
             match self.acquire_for_member(&key, &request, read, max_bytes) {
                 Ok((records, acquired)) if !acquired.is_empty() => {
-                    left -= acquired.iter().map(|range| range.end.0 - range.first.0).sum::<i64>();
+                    records_left -= acquired.iter().map(|range| range.end.0 - range.first.0).sum::<i64>();
                     fetched.push(FetchedPartition {
                         key: key.partition,
                         code: ErrorCode::NONE,
@@ -82,6 +84,8 @@ impl ShareDriver<'_> {
         if fetched.is_empty() && !is_late {
             return None;
         }
+
+        // Partitions that are new in the session are named even without records.
         for key in &wait.added {
             if fetched.iter().all(|other| other.key != *key) {
                 fetched.push(without_records(*key, ErrorCode::NONE));
@@ -90,7 +94,8 @@ impl ShareDriver<'_> {
         Some(fetched)
     }
 
-    /// Acquires records from what was read. If the group must see none of it, it reads on.
+    /// Acquires records from what was read. If the group must see none of it, it reads on. Returns the acquired ranges
+    /// with the batches that contain them, or nothing.
     fn acquire_for_member(
         &mut self,
         key: &ShareKey,
@@ -125,15 +130,18 @@ impl ShareDriver<'_> {
         Ok((Bytes::new(), Vec::new()))
     }
 
-    /// Reads the log from the next record to deliver on; `None` if there is nothing that can be acquired now.
+    /// Reads the log from the next record to deliver on; `None` if there is nothing that can be acquired now. Also starts
+    /// to load the share partition if necessary, and tells it the log start offset.
     fn read_for_group(&mut self, key: &ShareKey, max_bytes: usize) -> Result<Option<Read>, ErrorCode> {
         let replicas = &*self.replicas;
+        // Only the error matters, for a partition that this broker does not have.
         replicas.find_partition(
             self.quorum.image(),
             &TopicRef::Id(key.partition.topic),
             key.partition.partition,
         )?;
-        if !self.load_share_partition(key)? {
+        let is_ready = self.load_share_partition(key)?;
+        if !is_ready {
             return Ok(None);
         }
 

@@ -67,7 +67,8 @@ struct TopicOffsets {
 }
 
 impl ShareDriver<'_> {
-    /// Reads the start offsets of the partitions that the group coordinators returned.
+    /// Asks the share coordinators for the start offsets of the partitions that the group coordinators returned in
+    /// `parts`, one for each group. The request waits for their answers, unless it names no group.
     pub(crate) fn read_share_offsets(
         &mut self,
         token: Token,
@@ -78,6 +79,7 @@ impl ShareDriver<'_> {
         for (request, part) in requests.into_iter().zip(parts) {
             let (code, topics) = match part {
                 Some(GroupResponse::SharePartitions(Ok(known))) => {
+                    // A request without a list of topics means all partitions that the group knows.
                     let named = request.topics.map(|topics| {
                         let topics = topics.into_iter();
                         topics.map(|t| self.topic_offsets(&t.topic_name, t.partitions)).collect()

@@ -71,6 +71,7 @@ impl ShareSessions {
             }
             session.partitions.retain(|key| !change.forgotten.contains(key));
 
+            // The epoch grows with each request, so each partition gets its turn to be first.
             let mut partitions = session.partitions.clone();
             let turn = usize::try_from(change.epoch).unwrap_or(0) % partitions.len().max(1);
             partitions.rotate_left(turn);
@@ -80,6 +81,7 @@ impl ShareSessions {
         if change.has_acknowledgements {
             return Err(ErrorCode::INVALID_REQUEST);
         }
+        // An earlier session of the member is replaced, and does not count against the limit.
         self.sessions.remove(member);
         if self.sessions.len() >= max_sessions {
             return Err(ErrorCode::SHARE_SESSION_LIMIT_REACHED);

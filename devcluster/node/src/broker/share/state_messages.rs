@@ -96,6 +96,7 @@ pub(crate) fn result(response: ResponseKind) -> ShareStateResult {
         }};
     }
 
+    /// The result of a response that has nothing but the error of its partition.
     macro_rules! done {
         ($response:ident) => {{
             partition!($response);

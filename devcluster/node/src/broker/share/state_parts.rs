@@ -40,7 +40,8 @@ pub(crate) enum ShareStateApi {
     ReadSummary,
 }
 
-/// Splits a request by share partition; `None` for requests of other APIs.
+/// Splits a request by share partition; `None` for requests of other APIs. A request without a group id, or with a topic
+/// without partitions, has no parts.
 pub(crate) fn split(request: RequestKind) -> Option<(ShareStateApi, Vec<ShareStateRequest>)> {
     /// Splits the topics of a request, with a function from the data of a partition to what is to be done.
     macro_rules! split {
