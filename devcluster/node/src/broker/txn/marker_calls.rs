@@ -33,19 +33,23 @@ struct MarkerCall {
 }
 
 impl TxnDriver<'_> {
-    /// Sends markers to the leaders of their partitions.
+    /// Sends markers to the leaders of their partitions. The results for partitions that are deleted or have no leader are
+    /// reported to the coordinator at once.
     pub(crate) fn send_markers(&mut self, coordinator: Leadership, markers: &Markers) {
         let image = self.quorum.image();
         let mut by_leader = BTreeMap::<NodeId, BTreeSet<TopicPartition>>::new();
         let mut decided = Vec::new();
         for at in &markers.partitions {
-            match image.partition_by_name(&at.topic, at.partition).map(|partition| partition.leader) {
-                Some(Some(leader)) => {
+            let Some(partition) = image.partition_by_name(&at.topic, at.partition) else {
+                // The topic was deleted together with the records of the transaction, so no marker is needed.
+                decided.push((at.clone(), Ok(())));
+                continue;
+            };
+            match partition.leader {
+                Some(leader) => {
                     by_leader.entry(leader).or_default().insert(at.clone());
                 }
-                Some(None) => decided.push((at.clone(), Err(ErrorCode::LEADER_NOT_AVAILABLE))),
-                // The topic was deleted together with the records of the transaction, so no marker is needed.
-                None => decided.push((at.clone(), Ok(()))),
+                None => decided.push((at.clone(), Err(ErrorCode::LEADER_NOT_AVAILABLE))),
             }
         }
 

@@ -37,7 +37,8 @@ pub(crate) struct MarkerWait {
 pub(crate) type MarkerWaits = BTreeMap<Token, MarkerWait>;
 
 impl TxnDriver<'_> {
-    /// Appends the markers of a request.
+    /// Appends the markers of a request. The response waits until they are replicated. Each appended marker remembers its
+    /// position in the response, where its result belongs.
     pub(crate) fn write_markers(&mut self, token: Token, request: &WriteTxnMarkersRequest) -> Answer {
         let view = &self.quorum.view(self.env);
         let replicas = &mut *self.replicas;
@@ -121,6 +122,7 @@ struct Appended {
     end: Offset,
 }
 
+/// Appends a commit or abort marker to a partition that this broker leads, and advances the high watermark if possible.
 fn write_marker(
     view: &ClusterView<'_>,
     replicas: &mut Replicas,
@@ -130,6 +132,7 @@ fn write_marker(
 ) -> Result<Appended, ErrorCode> {
     let partition = replicas.get(key).filter(|p| p.is_leader()).ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
     let epoch = partition.assignment.leader_epoch;
+    // Such a marker also completes committed offsets, so the group coordinator of the partition must be loaded.
     let ends_offsets = &*partition.topic == CONSUMER_OFFSETS;
     if ends_offsets && !groups.loaded().any(|(led, _)| led == Leadership { key, epoch }) {
         return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);

@@ -198,7 +198,8 @@ impl TxnDriver<'_> {
         }
     }
 
-    /// Handles the response of the controller, or `None` if there is none.
+    /// Handles the response of the controller, or `None` if there is none. Then serves the waiting requests in order, as
+    /// long as there are ids.
     pub(crate) fn producer_ids_answered(&mut self, response: Option<ResponseKind>) {
         let now = self.env.now.mono;
         let response = match &response {

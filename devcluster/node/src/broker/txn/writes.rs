@@ -211,7 +211,8 @@ impl TxnDriver<'_> {
     }
 
     /// Sends a request to the coordinator for the first write of a producer. Returns `false` if the write does not have
-    /// to wait: it was rejected because there is no coordinator, or performed because writes are not verified.
+    /// to wait: it was rejected because there is no coordinator or the producer's epoch is stale, or performed because
+    /// writes are not verified.
     fn ask_about_write(
         &mut self,
         id: ProducerId,
@@ -228,6 +229,7 @@ impl TxnDriver<'_> {
         }
 
         let stale = stale(self.replicas, write.producer, partitions.values());
+        // An implicit client relies on this request to add its partitions to the transaction, so it is never skipped.
         let is_trusted = !verifies && write.client != TxnClient::Implicit;
         if is_trusted || stale.len() == partitions.len() {
             self.perform_write(id, &stale);
@@ -250,6 +252,7 @@ impl TxnDriver<'_> {
             return true;
         }
 
+        // The coordinator cannot be reached, so the write is rejected in all partitions that needed its answer.
         let asked = self.transactions.writes.queues.get_mut(&id).and_then(|queue| queue.asked.take());
         let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
         let refused: BTreeMap<_, _> = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
