@@ -112,6 +112,7 @@ pub fn format(config: &NodeConfig, disk: &dyn Disk, directory: DirectoryId) -> R
     let bytes = snapshot::write(&records, kr_wire::ids::LeaderEpoch(0), 0);
     disk.put(&path, &bytes, true).map_err(io("write", path.clone()))?;
 
+    // This file marks the directory as prepared, so it is written last.
     MetaProperties {
         version: 1,
         cluster_id: Some(config.cluster_id.clone()),
@@ -199,7 +200,8 @@ impl Node {
     }
 }
 
-/// Loads the components of a node from its directories.
+/// Loads the components of a node from its directories. Deletes the clean-shutdown files, so that a crash from now on is
+/// followed by a recovery.
 fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) -> Result<Node, StartError> {
     let housekeeping = Housekeeping::new(disk);
     let disk: Arc<dyn Disk> = Arc::new(housekeeping.clone());
@@ -220,11 +222,11 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
         None
     };
 
-    let mut unreadable = Vec::new();
+    let mut unreadable_checkpoints = Vec::new();
     let broker = config.roles.is_broker().then(|| {
         log_dirs.find_logs(&*disk);
         // Without a checkpoint, logs are recovered, replicated and cleaned from their first segments.
-        let mut read = |file| log_dirs.checkpoints(&*disk, file, &mut unreadable);
+        let mut read = |file| log_dirs.checkpoints(&*disk, file, &mut unreadable_checkpoints);
         let found = Found {
             clean,
             recovery_points: read(layout::RECOVERY_POINT_CHECKPOINT),
@@ -240,10 +242,12 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
         quorum,
         controller,
         broker,
-        unreadable,
+        unreadable_checkpoints,
     ))
 }
 
+/// Recovers the metadata log, loads the latest snapshot, and starts the raft state machine from them. A log that is
+/// behind this snapshot is emptied and starts at its end.
 fn load_quorum(
     config: &NodeConfig,
     settings: &Settings,
@@ -276,6 +280,7 @@ fn load_quorum(
     let snapshots = store.load_snapshots()?;
     let latest = snapshots.last().copied();
     let start = log.start_offset();
+    // A snapshot must cover all records that were deleted from the log.
     if start > Offset::ZERO && latest.is_none_or(|s| s.id.end < start) {
         return Err(StartError::NoSnapshot { path: dir, start });
     }

@@ -121,6 +121,8 @@ impl Listeners {
             brokers.first().ok_or_else(|| ListenerError::of("listeners", "brokers need a listener"))?;
         let controller = match protocols.get(&controller_name) {
             Some(protocol) => ListenerConfig::read(properties, &[&controller_name], *protocol)?,
+            // Without a protocol of its own, the controller listener has that of the first broker listener, and its
+            // settings as defaults.
             None => ListenerConfig::read(properties, &[&controller_name, &first.name], first.protocol)?,
         };
 

@@ -143,6 +143,7 @@ pub(crate) struct SaslSettings {
 }
 
 impl SaslSettings {
+    /// Reads the SASL settings of a listener and of each enabled mechanism. At least one must be enabled.
     pub(super) fn read(properties: &ListenerProperties<'_>) -> Result<Self, ListenerError> {
         const ENABLED: &str = "sasl.enabled.mechanisms";
         const CHOICE: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER";
@@ -153,7 +154,7 @@ impl SaslSettings {
             ..Self::default()
         };
 
-        // Kafka's default is GSSAPI.
+        // `get` would return Kafka's default, GSSAPI, which is not supported.
         let is_set = properties.prefixed(ENABLED).is_some() || properties.all.contains_key(ENABLED);
         let enabled = if is_set { properties.get(ENABLED) } else { None };
         for name in list(enabled.unwrap_or_default()) {
@@ -220,6 +221,7 @@ pub(crate) struct JwtRules {
 }
 
 impl JwtRules {
+    /// Reads the rules for OAUTHBEARER tokens: for signed tokens if a key set is configured, and else for unsecured ones.
     fn read(properties: &ListenerProperties<'_>) -> Result<Self, ListenerError> {
         const JWKS: &str = "sasl.oauthbearer.jwks.endpoint.url";
         let Some(url) = properties.get(JWKS) else {
@@ -233,6 +235,7 @@ impl JwtRules {
 
         let path = url.strip_prefix("file://").or_else(|| url.strip_prefix("file:"));
         let path = path.ok_or_else(|| ListenerError::of(JWKS, "download the keys and use a file: URL"))?;
+        // The expected value of a claim must be set, unless its check is waived explicitly.
         let expected = |claim: &str| {
             let key = format!("sasl.oauthbearer.expected.{claim}");
             let waiver = format!("sasl.oauthbearer.allow.unverified.{claim}");
@@ -244,13 +247,13 @@ impl JwtRules {
             }
         };
 
-        let skew = properties.number("sasl.oauthbearer.clock.skew.seconds")?;
+        let skew_seconds = properties.number("sasl.oauthbearer.clock.skew.seconds")?;
         Ok(Self {
             jwks: Some(path.into()),
             audiences: list(&expected("audience")?.unwrap_or_default()).map(str::to_owned).collect(),
             issuer: expected("issuer")?,
             subject_claim: properties.text("sasl.oauthbearer.sub.claim.name").unwrap_or_default(),
-            clock_skew_ms: skew.cast_signed().saturating_mul(1000),
+            clock_skew_ms: skew_seconds.cast_signed().saturating_mul(1000),
             ..Self::default()
         })
     }

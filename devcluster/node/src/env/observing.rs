@@ -91,12 +91,14 @@ impl Conns {
         self.observer.closed(conn, outcome);
     }
 
-    /// Starts to observe a frame, unless the level of detail leaves out its sender.
+    /// Starts to observe a frame, unless the level of detail leaves out its sender. Also stores the sender in the
+    /// connection. The login of a node is never observed, because it contains the secret of the cluster.
     pub(crate) fn observe_frame(&mut self, conn: ConnId, frame: &Bytes, now: Now) {
         let Some(state) = self.get(conn) else { return };
         let is_node = state.principal.is_node() || state.software_name() == Some(NODE_SOFTWARE);
-        let least = if is_node { ObservedDetail::TraceWithNodes } else { ObservedDetail::Clients };
-        if self.observer.detail < least || offered_secret(frame).is_some() {
+        // This first check needs no decoding. The exact one follows when the header has identified the sender.
+        let required_detail = if is_node { ObservedDetail::TraceWithNodes } else { ObservedDetail::Clients };
+        if self.observer.detail < required_detail || offered_secret(frame).is_some() {
             return;
         }
 
@@ -127,12 +129,12 @@ impl Conns {
             state.sender = Some((source, header.client_id.clone()));
         }
 
-        let least = match source {
+        let required_detail = match source {
             Source::Client => ObservedDetail::Clients,
             Source::Kr => ObservedDetail::Trace,
             Source::Node => ObservedDetail::TraceWithNodes,
         };
-        if observer.detail < least {
+        if observer.detail < required_detail {
             return;
         }
 

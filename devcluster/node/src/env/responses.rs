@@ -48,10 +48,12 @@ impl Env {
         }
     }
 
-    /// Sends the response to a request.
+    /// Sends the response to a request to its origin. Before that, applies the injected errors and the throttle time.
+    /// A response on a connection is also reported to the observer, and may be delayed by a fault rule.
     pub(crate) fn respond(&mut self, token: Token, mut response: ResponseKind) {
         let Some(pending) = self.conns.take(token) else { return };
         let Pending { origin, api_key, api_version, correlation_id, quota, fault } = pending;
+        // These two origins take the response as it is, without encoding.
         let origin = match origin {
             Origin::Local { call } => return self.local_reply(call, response),
             Origin::Remainder { outer, changes } => {
@@ -66,6 +68,7 @@ impl Env {
         if let Origin::Conn { conn, .. } = origin {
             self.throttle_response(conn, &quota, &mut response);
         }
+        // With the error in the Envelope itself, the broker sends the request to the next controller.
         if let Origin::Envelope { outer, is_retried: true } = origin
             && response.leading_error() == Some(ErrorCode::NOT_CONTROLLER)
         {

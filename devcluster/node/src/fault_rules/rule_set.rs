@@ -218,7 +218,8 @@ impl RuleEntry {
         RuleStatus { id: self.id, rule: self.rule.clone(), hits: self.hits, state, ends_in_ms }
     }
 
-    /// Adds the action to the effects if a subject matches and earlier rules leave room for it.
+    /// Adds the action to the effects and counts a hit if a subject matches and earlier rules leave room for it. `errors`
+    /// are those that the API can return.
     fn fire(&mut self, errors: &[Injectable], subjects: &[Subject], effects: &mut Effects) {
         let mut selected =
             subjects.iter().filter(|subject| self.rule.selector.matches_subject(subject)).peekable();
@@ -226,6 +227,8 @@ impl RuleEntry {
             return;
         }
 
+        // `draw` applies the rule's chance and its number of requests to skip. It counts the request, so it comes last in
+        // each condition.
         let is_untouched = !effects.is_decided() && effects.errors.is_empty();
         let fires = match self.rule.action {
             FaultAction::Delay { .. } | FaultAction::Throttle { .. } => self.draw(),
@@ -239,6 +242,7 @@ impl RuleEntry {
                     effects.refusal.is_some()
                 }
                 Some((scope, timing)) if scope != Scope::Request && !effects.is_decided() => {
+                    // An item keeps the error that an earlier rule gave it.
                     let keys = selected.filter_map(|subject| ItemKey::of(subject, scope));
                     let keys: Vec<ItemKey> = keys.filter(|key| !effects.errors.0.contains_key(key)).collect();
                     let fires = !keys.is_empty() && self.draw();

@@ -209,7 +209,8 @@ impl Links {
         Self { node_id, secret, patience, links: BTreeMap::new(), by_id: BTreeMap::new(), next_id: 0 }
     }
 
-    /// Sends a request. Opens the connection first if necessary. The result is returned later as [`Ended`].
+    /// Sends a request. Opens the connection first if necessary, and queues the request until it is up. The result is
+    /// returned later as [`Ended`], or by this call if the request cannot be sent.
     pub(crate) fn call(
         &mut self,
         purpose: Purpose,

@@ -45,6 +45,7 @@ impl QuorumDriver<'_> {
         self.quorum.fetched = None;
     }
 
+    /// Performs one output of the raft state machine. A failure of the disk stops the node.
     fn raft_output(&mut self, output: Out) {
         match output {
             Out::Persist(election) => {

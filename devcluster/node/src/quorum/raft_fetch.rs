@@ -126,15 +126,16 @@ pub(crate) fn refused(error: ErrorCode) -> fetch::FetchResponse {
     fetch::FetchResponse { error, ..fetch::FetchResponse::default() }
 }
 
-/// Converts the response of another node. Also returns its records, up to the first corrupt batch.
+/// Converts the response of another node. Also returns its records, up to the first corrupt batch. Returns `None` if it
+/// has neither an error nor a partition.
 pub(crate) fn read_response(r: fetch::FetchResponse) -> Option<(FetchResponse, Bytes)> {
     let endpoints =
         r.node_endpoints.iter().filter_map(|e| Some((e.host.as_str(), u16::try_from(e.port).ok()?)));
     let partition = r.topics.first().and_then(|topic| topic.partitions.first());
-    let seen = partition.map(|p| {
+    let error_and_leader = partition.map(|p| {
         (p.error.0, NodeId::to_wire(p.current_leader.leader), LeaderEpoch::to_wire(p.current_leader.epoch))
     });
-    let head = head(r.error.0, seen, endpoints)?;
+    let head = head(r.error.0, error_and_leader, endpoints)?;
 
     let Some(p) = partition else {
         let nothing = FetchResponse {
@@ -149,7 +150,7 @@ pub(crate) fn read_response(r: fetch::FetchResponse) -> Option<(FetchResponse, B
     };
 
     let records = p.records.clone().unwrap_or_default();
-    let (batches, sound) = spans(&records);
+    let (batches, valid_bytes) = spans(&records);
     let response = FetchResponse {
         head,
         high_watermark: p.high_watermark,
@@ -158,7 +159,7 @@ pub(crate) fn read_response(r: fetch::FetchResponse) -> Option<(FetchResponse, B
         snapshot: p.snapshot_id.map(|s| SnapshotId { end: s.end_offset, epoch: s.epoch }),
         batches,
     };
-    Some((response, records.slice(..sound)))
+    Some((response, records.slice(..valid_bytes)))
 }
 
 /// Returns the valid batches at the start of `records`, and their total size in bytes.

@@ -27,7 +27,7 @@ use crate::request::Answer;
 pub(crate) const FIRST_BY_ID: i16 = 10;
 
 /// Separates the offsets for existing partitions from the results for unknown ones. `by_id` is true if the request
-/// identifies topics by id.
+/// identifies topics by id. The topics in the returned request have both their name and their id.
 pub(crate) fn known_commits(
     image: &Image,
     mut request: OffsetCommitRequest,
@@ -152,7 +152,8 @@ pub(crate) enum RefusedOffsets {
 }
 
 impl RefusedOffsets {
-    /// Adds the results to the responses of the coordinators. Returns `None` if one has an unexpected type.
+    /// Builds the response for the client from the responses of the coordinators (`parts`) and the results for the topics
+    /// and partitions that were refused before. Returns `None` if a part is missing or has an unexpected type.
     pub(super) fn answer(
         self,
         image: &Image,

@@ -129,6 +129,8 @@ fn check_signature(header: &Value, signed: &str, signature: &[u8], keys: &[Value
     verified.ok_or_else(|| "the token has a wrong signature".to_owned())
 }
 
+/// Checks the subject, the period of validity, the issuer and the audience of a token. Returns its user with the time of
+/// expiry, or the reason for the rejection.
 fn check_claims(claims: &Value, rules: &JwtRules, now_ms: i64) -> Result<Identity, String> {
     let missing = |claim: &str| format!("the token has no valid claim {claim:?}");
     let time_ms = |claim: &str| match &claims[claim] {
@@ -148,10 +150,11 @@ fn check_claims(claims: &Value, rules: &JwtRules, now_ms: i64) -> Result<Identit
     }
 
     // As in Kafka, a signed token needs a time of issue, and that of an unsecured token must have passed.
-    let start_ms = match (time_ms("iat")?, &rules.jwks) {
-        (None, Some(_)) => return Err(missing("iat")),
-        (Some(_), Some(_)) => time_ms("nbf")?,
-        (issued_ms, None) => issued_ms,
+    let is_signed = rules.jwks.is_some();
+    let start_ms = match time_ms("iat")? {
+        None if is_signed => return Err(missing("iat")),
+        Some(_) if is_signed => time_ms("nbf")?,
+        issued_ms => issued_ms,
     };
     if start_ms.is_some_and(|start_ms| start_ms > now_ms.saturating_add(rules.clock_skew_ms)) {
         return rejected("is not valid yet");
