@@ -37,6 +37,7 @@ impl Raft {
         let own = self.own_key();
         let votes_for_itself = election.voted.is_some_and(|voted| voted.matches(own));
         match election.leader {
+            // A leader does not resume after a restart. It resigns, and tells the other voters.
             Some(leader) if leader == own.id => {
                 self.state = State::Resigned(Resigned {
                     epoch: election.epoch,

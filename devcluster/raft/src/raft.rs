@@ -64,6 +64,7 @@ impl Raft {
     /// Creates a replica from the state on disk. There may be outputs to perform immediately.
     pub fn new(config: Config, stored: Stored, seed: u64, now: Now) -> Self {
         let log = LogView::new(&stored);
+        // This is a placeholder until `start` has chosen the first state.
         let state = State::Unattached(Unattached {
             epoch: LeaderEpoch(0),
             leader: None,

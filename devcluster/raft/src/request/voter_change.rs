@@ -244,6 +244,7 @@ impl Raft {
             return refused(Refusal::InvalidRequest, "the request has no valid node id and directory id");
         }
 
+        // A leader has no high watermark until it has committed a record in its own epoch.
         if leader.high_watermark.is_none() && !mutant!(self.config, changes_voters_before_commit) {
             return refused(
                 Refusal::RequestTimedOut,

@@ -12,7 +12,8 @@ use crate::snapshot::Download;
 use crate::state::State;
 
 impl Raft {
-    /// Handles the response to a fetch from position `asked`. Returns false if it brought no progress.
+    /// Handles the response to a fetch from position `asked`: truncates the log, starts to load a snapshot, or appends
+    /// records. Returns false if it brought no progress. Progress postpones the next election.
     pub(super) fn on_fetch_response(
         &mut self,
         call: CallId,

@@ -9,7 +9,8 @@ use crate::snapshot::{Download, Piece};
 use crate::state::State;
 
 impl Raft {
-    /// Handles a part of the snapshot that is being loaded. Returns false if it brought no progress.
+    /// Handles a part of the snapshot that is being loaded, and installs the snapshot after its last part. Returns false if
+    /// it brought no progress. Progress postpones the next election.
     pub(super) fn on_fetch_snapshot_response(
         &mut self,
         call: CallId,
@@ -33,6 +34,7 @@ impl Raft {
             }
             Piece::More | Piece::Last => {
                 let position = download.written;
+                // If more parts follow, the download is set again below with its new position.
                 follower.download = None;
                 self.emit(Output::AppendSnapshot { call, snapshot: asked, position });
             }

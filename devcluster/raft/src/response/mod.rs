@@ -23,7 +23,7 @@ enum Rest {
 }
 
 impl Raft {
-    /// Handles the response to a pending request.
+    /// Handles the response to a pending request. If it is of no use, the next request to the peer waits for a backoff.
     pub(crate) fn on_answer(
         &mut self,
         call: CallId,
@@ -82,7 +82,8 @@ impl Raft {
         }
     }
 
-    /// Adopts the epoch and the leader of the response (Kafka: `maybeHandleCommonResponse`).
+    /// Adopts the epoch and the leader of the response (Kafka: `maybeHandleCommonResponse`). Returns whether its body must
+    /// still be processed. An invalid request or an inconsistent leader is fatal.
     fn read_head(&mut self, peer: NodeId, head: &Head) -> Rest {
         let epoch = head.epoch;
         let own_epoch = self.state.epoch();
@@ -91,7 +92,7 @@ impl Raft {
             return Rest::Nothing;
         }
 
-        // Responses with such an error contain no leader and no epoch.
+        // Responses with a top-level error contain no leader and no epoch. The other two come from an earlier epoch.
         if head.error.is_some_and(Refusal::is_top_level)
             || epoch < own_epoch
             || head.error == Some(Refusal::UnknownLeaderEpoch)
@@ -113,6 +114,7 @@ impl Raft {
         match head.error {
             Some(Refusal::NotLeaderOrFollower) => self.suspect_resigned_leader(peer),
             Some(Refusal::FencedLeaderEpoch | Refusal::BrokerNotAvailable | Refusal::InvalidVoterKey) => {}
+            // The error concerns a request of the epoch that this node has just left.
             _ if epoch > own_epoch && head.error.is_some() => {}
             _ => return Rest::Read,
         }
