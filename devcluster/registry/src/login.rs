@@ -35,7 +35,8 @@ pub struct Login {
 pub(crate) struct Session(Mutex<Option<(HeaderValue, Instant)>>);
 
 impl Login {
-    /// Succeeds if the brokers in `options` accept the credentials in the headers.
+    /// Succeeds if the brokers in `options` accept the credentials in the headers. Each mechanism that can use them is
+    /// tried. The session remembers accepted credentials for `SESSION_LIFETIME`.
     pub(crate) async fn check(
         &self,
         session: &Session,
@@ -67,6 +68,7 @@ impl Login {
                     error = Code::UNAVAILABLE
                         .because(format!("cannot check the credentials: {}", cause.with_causes()));
                 }
+                // A refusal does not replace an earlier failure, because that mechanism might have succeeded.
                 Err(_) if error.code == Code::UNAVAILABLE => {}
                 Err(_) => error = Code::UNAUTHORIZED.because("the cluster does not accept these credentials"),
             }

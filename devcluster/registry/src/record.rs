@@ -158,17 +158,18 @@ impl Record {
         (fields.to_string(), value.map(|value| value.to_string()))
     }
 
+    /// Converts the record to its key and its JSON value. A record without a value is a tombstone.
     fn into_parts(self) -> (Key, Option<Value>) {
-        let of_subject = |subject: &Option<String>, fields: Map<String, Value>| -> Value {
+        let with_subject = |subject: &Option<String>, fields: Map<String, Value>| -> Value {
             let subject = subject.iter().map(|subject| ("subject".to_owned(), json!(subject)));
             subject.chain(fields).collect()
         };
-        let one = |name: &str, value: Value| Map::from_iter([(name.to_owned(), value)]);
+        let single_field = |name: &str, value: Value| Map::from_iter([(name.to_owned(), value)]);
 
         match self {
             Self::Schema(record) => {
                 let SchemaRecord { subject, version, id, guid, content, is_deleted } = *record;
-                let mut fields = one("subject", json!(subject));
+                let mut fields = single_field("subject", json!(subject));
                 fields.extend([("version".to_owned(), json!(version)), ("id".to_owned(), json!(id))]);
                 fields.extend(guid.map(|guid| ("guid".to_owned(), guid.into())));
                 content.add_fields(&content.text, &mut fields);
@@ -177,11 +178,11 @@ impl Record {
             }
             Self::RemoveSchema { subject, version } => (Key::Schema { subject, version }, None),
             Self::Config { subject, config } => {
-                let value = config.map(|config| of_subject(&subject, config.fields("compatibilityLevel")));
+                let value = config.map(|config| with_subject(&subject, config.fields("compatibilityLevel")));
                 (Key::Config { subject }, value)
             }
             Self::Mode { subject, mode } => {
-                let value = mode.map(|mode| of_subject(&subject, one("mode", mode.name().into())));
+                let value = mode.map(|mode| with_subject(&subject, single_field("mode", mode.name().into())));
                 (Key::Mode { subject }, value)
             }
             Self::DeleteSubject { subject, version } => {
@@ -189,7 +190,7 @@ impl Record {
                 (Key::DeleteSubject { subject }, Some(value))
             }
             Self::ClearSubject { subject } => {
-                let value = of_subject(&subject, Map::new());
+                let value = with_subject(&subject, Map::new());
                 (Key::ClearSubject { subject }, Some(value))
             }
             Self::HighestId(id) => {
@@ -209,6 +210,7 @@ impl Record {
             return Err("it belongs to a context".to_owned());
         }
 
+        // The value is parsed only for the types that need it. A tombstone has no fields.
         let fields = || -> Result<Option<Fields>, String> {
             let parsed = value.map(serde_json::from_slice).transpose();
             Ok(parsed.map_err(|error| format!("its value is invalid: {error}"))?.map(Fields))

@@ -172,6 +172,8 @@ impl RegistryService {
         Ok(http::basic_credentials(request.headers()).map(|(user, _)| user))
     }
 
+    /// Returns the answer to a request, after the schemas are loaded. A request that changes something waits for its turn
+    /// to write, and is answered when its records have been replayed.
     async fn handle(self: &Arc<Self>, request: &Arc<Request>, deadline: Instant) -> Result<String, ApiError> {
         let late = |what: &str| {
             let message = format!("{what} within {}: {}", show_duration(STORE_TIMEOUT), self.problem());
@@ -190,6 +192,7 @@ impl RegistryService {
 
         let turn = timeout_at(deadline, self.turn.clone().lock_owned()).await;
         let turn = turn.map_err(|_| late("an earlier change was not stored"))?;
+        // Another change was replayed in the meantime, so the decision may be outdated.
         if position != replayed.borrow().position {
             (decision, _) = self.decide(request).await?;
         }
@@ -202,6 +205,7 @@ impl RegistryService {
             match &service.topic {
                 Some(topic) if !records.is_empty() => topic.append(&records, &service.replayed).await?,
                 Some(_) => {}
+                // Without a topic, the state is kept only in memory.
                 None => service.replay(records),
             }
             Ok(answer)

@@ -123,13 +123,17 @@ impl Topic {
         }
     }
 
+    /// Loads the state from the start of the topic, publishes it in `replayed`, and then applies each new record. Returns
+    /// only with a problem.
     async fn load_and_follow(&self, replayed: &watch::Sender<Replayed>) -> Result<Infallible, Problem> {
         let (client, producer) = self.connect().await?;
         prepare(client).await?;
+
+        // A no-op record marks the end of the load. When it is acknowledged, all earlier writes are committed too.
         let unwritable = || Problem::temporary(format!("{TOPIC} has no leader or too few in-sync replicas"));
         let written =
             timeout(READ_TIMEOUT, send(producer, &[Record::Noop])).await.map_err(|_| unwritable())?;
-        let end = written
+        let noop_offset = written
             .map_err(|failed| Problem::temporary(failed.error.with_causes()))?
             .ok_or_else(unwritable)?;
 
@@ -145,7 +149,7 @@ impl Topic {
 
         let mut state = State::default();
         let mut next = Offset::ZERO;
-        while next <= end {
+        while next <= noop_offset {
             let stalled = |_| Problem::temporary(format!("cannot read {TOPIC} after offset {next}"));
             let chunk = timeout(READ_TIMEOUT, next_chunk(&mut consumer)).await.map_err(stalled)??;
             for record in self.records(&chunk)? {

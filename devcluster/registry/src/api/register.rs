@@ -38,6 +38,8 @@ struct Candidate {
 }
 
 impl Candidate {
+    /// Parses the schema in the body of a request, and converts it to the form in which it would be stored. References to
+    /// the latest version are resolved. The schema is normalized if the request or the subject's config asks for that.
     fn read(call: &Call<'_>, subject: &str) -> Result<Self, ApiError> {
         let body: Body = call.body(&UNSUPPORTED)?;
         let format = match body.schema_type.as_deref() {
@@ -194,17 +196,21 @@ pub(super) fn check(call: &Call<'_>) -> Decided {
 }
 
 /// `POST /subjects/{subject}/versions`
+///
+/// Adds the schema as a new version. If the subject already has it, returns that version and changes nothing.
 pub(super) fn register(call: &Call<'_>) -> Decided {
     let state = call.state;
     let subject = call.subject()?;
     let candidate = Candidate::read(call, subject)?;
-    let known = candidate.find(state, subject, false);
+    let with_deleted = false;
+    let known = candidate.find(state, subject, with_deleted);
     if let Some(known) = known.filter(|known| candidate.id.is_none_or(|id| id == known.record.id)) {
         return Decision::answer(version_fields(call, known)?);
     }
 
-    // An import copies schemas that another registry has accepted.
-    let candidate = if candidate.id.is_some() { candidate } else { candidate.verified()? };
+    // An import copies schemas that another registry has accepted, so the rules for new schemas do not apply.
+    let is_import = candidate.id.is_some();
+    let candidate = if is_import { candidate } else { candidate.verified()? };
     admit(call, subject, &candidate)?;
 
     let id = choose_id(state, &candidate)?;
@@ -226,7 +232,8 @@ pub(super) fn register(call: &Call<'_>) -> Decided {
     Decision::change(records.collect(), answer)
 }
 
-/// Fails if the mode, a deleted reference or the compatibility level rules out a new version.
+/// Fails if the mode, a deleted reference or the compatibility level rules out a new version. For an import, only the
+/// mode is checked.
 fn admit(call: &Call<'_>, subject: &str, candidate: &Candidate) -> Result<(), ApiError> {
     let state = call.state;
     call.require_writable(Some(subject))?;
