@@ -43,7 +43,8 @@ impl<S: Send + 'static> CleanerThreads<S> {
         let sender = self.sender.clone();
         let started = thread::Builder::new().name("kr-cleaner".to_owned()).spawn(move || {
             lower_priority();
-            let may_go_on = || {
+            // Blocks while the node is paused, and returns false when the thread must stop.
+            let wait_until_runnable = || {
                 while control.wanted() == Wanted::Paused && !stop.load(Ordering::Relaxed) {
                     thread::sleep(POLL);
                 }
@@ -51,7 +52,8 @@ impl<S: Send + 'static> CleanerThreads<S> {
             };
 
             let path = cleaning.dir().to_owned();
-            let ended = catch_unwind(AssertUnwindSafe(|| run(cleaning, max_bytes_per_second, may_go_on)));
+            let ended =
+                catch_unwind(AssertUnwindSafe(|| run(cleaning, max_bytes_per_second, wait_until_runnable)));
             // Reported as a corrupt log, so that the node does not clean it again.
             let ended = ended.unwrap_or_else(|panic| {
                 let reason = format!("the cleaner panicked: {}", panics::describe(&*panic));

@@ -100,15 +100,16 @@ impl FlushPool {
         let mut queue = lock(&self.shared.queue);
         let jobs = if urgent { &mut queue.urgent } else { &mut queue.patient };
         for file in files {
-            let same = |job: &&mut Job| Arc::ptr_eq(&job.file, &file);
-            match jobs.iter_mut().find(same) {
+            // A sync of the same file that has not begun yet covers this flush too.
+            let is_same_file = |job: &&mut Job| Arc::ptr_eq(&job.file, &file);
+            match jobs.iter_mut().find(is_same_file) {
                 Some(job) => job.waiters.push(flush.clone()),
                 None => jobs.push_back(Job { file, waiters: vec![flush.clone()] }),
             }
         }
 
-        let wanted = queue.waiting().saturating_sub(queue.idle);
-        for _ in 0..wanted.min(THREADS - queue.threads) {
+        let missing_threads = queue.waiting().saturating_sub(queue.idle);
+        for _ in 0..missing_threads.min(THREADS - queue.threads) {
             if !self.start_thread() {
                 break;
             }

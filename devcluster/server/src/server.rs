@@ -95,6 +95,7 @@ struct Mailbox<S> {
     inbox: mpsc::UnboundedReceiver<NodeMessage<S>>,
 }
 
+/// Creates the core with `make`, and runs its loop, listeners and connections on the current thread until it ends.
 fn run<C: Core>(
     config: ServerConfig,
     make: impl FnOnce(Now) -> Result<C, String>,
@@ -110,6 +111,7 @@ fn run<C: Core>(
         Ok(runtime) => runtime,
         Err(error) => return Exit::NotStarted(format!("cannot start its event loop: {error}")),
     };
+
     let hub = Rc::new(Hub::new(config.limits));
     for rules in core.socket_rules() {
         match LoginRules::load(&rules) {
@@ -117,6 +119,7 @@ fn run<C: Core>(
             Err(reason) => return Exit::NotStarted(reason),
         }
     }
+
     let housekeeping = core.housekeeping();
     let node = NodeLoop {
         cleaners: CleanerThreads::new(mailbox.control.clone(), mailbox.sender.clone()),
@@ -129,6 +132,7 @@ fn run<C: Core>(
         slow_links: SlowLinks::default(),
         ended: None,
     };
+
     let listeners = config.listeners;
     // The loop is a task like those of the connections. After a wake-up, the connections run first, then the loop.
     let ended = runtime.block_on(async move {
@@ -169,9 +173,11 @@ struct NodeLoop<C: Core> {
 }
 
 impl<C: Core> NodeLoop<C> {
+    /// Runs turns until the node ends. In between, sleeps until an event, a message or the next deadline.
     async fn run(mut self) -> Exit {
         let mut alarm = Box::pin(tokio::time::sleep(Duration::ZERO));
         loop {
+            // This blocks the whole thread while the node is paused.
             if self.mailbox.control.checkpoint() == Passed::Killed {
                 return Exit::Killed;
             }
@@ -203,13 +209,15 @@ impl<C: Core> NodeLoop<C> {
         }
     }
 
-    /// Handles the events that are ready, then performs the outputs. Returns the next deadline of the core.
+    /// Handles the events that are ready and an expired deadline, then performs the outputs. Returns the next deadline of
+    /// the core.
     fn turn(&mut self) -> Option<Mono> {
         while let Ok(message) = self.mailbox.inbox.try_recv() {
             self.handle_message(message);
         }
 
         let now = Clock::now();
+        // Slow links hold back events and outputs. Those that are due go before the new ones.
         while let Some(event) = self.slow_links.next_event(&self.hub) {
             self.core.handle(event, now);
         }
@@ -292,6 +300,7 @@ impl<C: Core> NodeLoop<C> {
         self.hub.rules.borrow_mut().insert(rules.port, loaded);
     }
 
+    /// Performs one output of the core. Frames are only queued here, and written at the end of the turn.
     fn perform(&mut self, output: Output) {
         match output {
             Output::Send { conn, frame } => {

@@ -371,7 +371,8 @@ impl Channel {
     }
 }
 
-/// Serves a connection until it ends.
+/// Serves a connection until it ends: reads frames while the limits allow it, and writes the output that is left.
+/// Releases the memory that the connection has reserved at the end.
 pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &Hub) -> End {
     let mut frames = Assembler::new(hub.limits.frame_max_bytes);
     let end = loop {
@@ -385,6 +386,7 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
             Phase::Broken => break End::Lost,
         }
 
+        // No data passes over a cut link, until it is restored or closed.
         if channel.is_cut.get() {
             channel.changed.notified().await;
             continue;
@@ -392,6 +394,7 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
 
         let may_read = channel.may_read(frames.partial(), hub);
         channel.held_back.set(!may_read);
+        // Reading is then held back by the memory that all connections share.
         if !may_read && !channel.is_at_own_limit(hub) {
             hub.wait_for_memory(channel);
         }
@@ -407,7 +410,9 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
                 match count {
                     Err(error) if error.kind() == io::ErrorKind::InvalidData => {
                         channel.fail_login(error.to_string(), hub);
-                        if channel.close_tls() {
+                        let was_handshaking = channel.close_tls();
+                        if was_handshaking {
+                            // Closing with unread data would reset the connection before the client reads the alert.
                             channel.free_session(hub);
                             let _ = tokio::time::timeout(LINGER, discard(&read, hub)).await;
                         }
@@ -433,7 +438,8 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
     end
 }
 
-/// Reads once and queues the frames that are complete. Returns the number of bytes, or 0 at the end of the stream.
+/// Reads once and queues the frames that are complete. Returns the number of bytes, or 0 at the end of the stream. Also
+/// records the time of the last traffic, and since when the current frame has been incomplete.
 fn read_some(
     cx: &mut Context<'_>,
     read: &mut OwnedReadHalf,
@@ -441,8 +447,10 @@ fn read_some(
     channel: &Channel,
     hub: &Hub,
 ) -> Poll<io::Result<usize>> {
-    let before = frames.partial();
+    let partial_before = frames.partial();
     let is_plain = channel.login.get().is_none() && matches!(*channel.transport.borrow(), Transport::Plain);
+
+    // A large plain frame is read directly into its own buffer, which saves a copy. All else uses the shared one.
     let count = if let Some(mut room) = frames.room()
         && is_plain
     {
@@ -464,9 +472,10 @@ fn read_some(
     if count == 0 {
         return Poll::Ready(Ok(0));
     }
+
     let now = hub.seconds.get();
     channel.last_traffic.set(now);
-    channel.partial.set(frames.partial().map(|bytes| match (before, channel.partial.get()) {
+    channel.partial.set(frames.partial().map(|bytes| match (partial_before, channel.partial.get()) {
         // The incomplete frame has grown, so it is still the same one.
         (Some(earlier), Some((since, _))) if bytes > earlier => (since, bytes),
         _ => (now, bytes),

@@ -69,7 +69,8 @@ pub(crate) struct TlsSession {
 }
 
 impl TlsSession {
-    /// Decrypts data from the socket. Returns false if the client has ended the session.
+    /// Decrypts data from the socket, and passes the end of the handshake and the plain text to `deliver`. Returns false if
+    /// the client has ended the session.
     pub(crate) fn decrypt(
         &mut self,
         mut data: &[u8],
