@@ -190,6 +190,7 @@ impl ErrorRun {
     }
 }
 
+/// Returns the advice for a client that keeps receiving this error.
 fn advice(code: ErrorCode) -> &'static str {
     match code {
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION

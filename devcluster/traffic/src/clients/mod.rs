@@ -77,7 +77,7 @@ pub struct ClientTable {
 }
 
 impl ClientTable {
-    /// Counts a request that has ended at `now`.
+    /// Counts a request that has ended at `now`, and passes it to the findings that concern its API.
     pub fn add(&mut self, node: NodeId, served: &ServedRequest, now: Now) {
         let key = (node, served.conn);
         let Some(number) = self.client_of(key, served) else { return };
@@ -91,7 +91,7 @@ impl ClientTable {
             bytes_in: served.request_bytes as u64,
             bytes_out: served.response_bytes() as u64,
         };
-        let mut event = None;
+        let mut member_event = None;
         match ApiKey::try_from(served.header.api_key) {
             Ok(ApiKey::Produce) => amounts.records = client.producing.add(served, &mut conn.written, now),
             Ok(ApiKey::Metadata) => {
@@ -114,7 +114,7 @@ impl ClientTable {
                 Some(RequestKind::OffsetCommit(commit)) if !served.has_failed() => {
                     client.commits.add(&commit, &mut conn.commits, now);
                 }
-                request => event = request.and_then(|request| MemberEvent::of(&request, served)),
+                request => member_event = request.and_then(|request| MemberEvent::of(&request, served)),
             },
             _ => {}
         }
@@ -123,7 +123,7 @@ impl ClientTable {
         client.rates.add(now.mono, amounts);
         client.errors.add(served, now);
         *client.requests.entry(served.header.api_key).or_default() += 1;
-        if let Some(event) = event {
+        if let Some(event) = member_event {
             conn.group = (event.membership == Membership::Alive).then(|| event.group.clone());
             self.member_event(key, number, event, now);
         }
@@ -204,7 +204,8 @@ impl ClientTable {
         (self.rebalances, self.forgotten) = (Rebalances::default(), 0);
     }
 
-    /// Returns the client of a request. Returns `None` while its connection negotiates versions and logs in.
+    /// Returns the client of a request. Returns `None` while its connection negotiates versions and logs in, because its
+    /// identity is not complete yet. These early requests are counted when the connection is assigned to a client.
     fn client_of(&mut self, key: ConnKey, served: &ServedRequest) -> Option<ClientNumber> {
         let conn = self
             .conns
@@ -301,7 +302,8 @@ impl ClientTable {
         }
     }
 
-    /// Merges producers with numbered ids, such as Java's `producer-1`, if together they are a producer per record.
+    /// Merges producers with numbered ids, such as Java's `producer-1`, if together they are a producer per record. Only
+    /// the series of the client `number` is examined. The merged client has an id such as `producer-*`.
     fn merge_series(&mut self, number: ClientNumber, now: Now) {
         let Some(topic) =
             self.clients.get(&number).and_then(|client| client.producing.last_single_use_topic())
@@ -309,8 +311,8 @@ impl ClientTable {
             return;
         };
 
-        let recent = |client: &ClientStats| client.producing.recent_single_uses(topic, now.mono);
-        let is_single_use = |client: &&ClientStats| client.connections == 0 && recent(client) > 0;
+        let recent_uses = |client: &ClientStats| client.producing.recent_single_uses(topic, now.mono);
+        let is_single_use = |client: &&ClientStats| client.connections == 0 && recent_uses(client) > 0;
         let Some(series) =
             self.clients.get(&number).filter(is_single_use).and_then(|client| client.identity.series())
         else {
@@ -318,16 +320,17 @@ impl ClientTable {
         };
 
         let mut members = Vec::new();
-        let mut count = 0;
+        let mut total_uses = 0;
         for (number, client) in self.clients.iter().filter(|(_, client)| is_single_use(client)) {
             if client.identity == series {
-                count += recent(client);
+                // This is the result of an earlier merge, which stays in the table.
+                total_uses += recent_uses(client);
             } else if client.identity.series().as_ref() == Some(&series) {
-                count += recent(client);
+                total_uses += recent_uses(client);
                 members.push(*number);
             }
         }
-        if count < SINGLE_USE_PRODUCERS.count {
+        if total_uses < SINGLE_USE_PRODUCERS.count {
             return;
         }
 

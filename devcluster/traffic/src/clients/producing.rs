@@ -172,6 +172,7 @@ impl Producing {
         }
     }
 
+    /// Returns the findings that apply: a producer per record (its latest burst), `acks=0`, and no idempotence.
     pub(super) fn findings(&self) -> impl Iterator<Item = ClientFinding> {
         let peaks = self.single_use.iter().filter_map(|(_, burst)| burst.peak());
         let per_record = peaks.max_by_key(|peak| peak.last.mono).map(|peak| ClientFinding {

@@ -66,6 +66,7 @@ impl MemberEvent {
     pub(super) fn of(request: &RequestKind, served: &ServedRequest) -> Option<Self> {
         let has = |code| served.errors.contains(&code);
         let is_removed = has(ErrorCode::UNKNOWN_MEMBER_ID) || has(ErrorCode::FENCED_MEMBER_EPOCH);
+        // A heartbeat joins with member epoch 0, and leaves with a negative one.
         let of_epoch = |epoch: i32| match epoch {
             _ if is_removed => Some(Membership::Left),
             _ if served.has_failed() => None,
@@ -157,9 +158,11 @@ impl Rebalances {
     ) -> Option<ClientFinding> {
         let MemberEvent { group, membership, reason, subscription } = event;
         let history = self.history(&group, now.mono);
-        let is_new = subscription.is_some_and(|subscription| history.is_new(subscription));
+
+        // A new subscription, a forced rebalance or a change of the members is a good reason for the next generations.
+        let has_new_subscription = subscription.is_some_and(|subscription| history.is_new(subscription));
         let is_forced = now.mono < history.forced_until;
-        if is_new || is_forced || matches!(membership, Membership::Arrived | Membership::Left) {
+        if has_new_subscription || is_forced || matches!(membership, Membership::Arrived | Membership::Left) {
             history.explained_generations = GENERATIONS_PER_CHANGE;
         }
         if is_forced {
@@ -167,6 +170,7 @@ impl Rebalances {
             return None;
         }
 
+        // Each pattern is counted, and yields a peak only when it has occurred often enough.
         let (pattern, peak, reason) = match membership {
             Membership::Alive => return None,
             Membership::Left => {

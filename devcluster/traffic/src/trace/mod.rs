@@ -105,6 +105,7 @@ impl TraceLine {
             .unwrap_or_default();
 
         let api = api_name(header.api_key);
+        // The observer gives a negative version to a frame without a header.
         let has_header = header.api_version >= 0;
         let fault = |hit: &kr_node::FaultHit| TraceFault { rule: hit.rule, action: hit.action.to_string() };
         Self {
