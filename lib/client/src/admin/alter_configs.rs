@@ -114,6 +114,7 @@ impl Client {
         changes: &[(ConfigTarget, Vec<ConfigEdit>)],
         validate_only: bool,
     ) -> Result<AlteredConfigs, Error> {
+        // An older cluster can only replace all configs of a target.
         if !self.node_versions(Route::Any).await?.offers(ApiKey::IncrementalAlterConfigs) {
             let mut results = AlteredConfigs::new();
             for (target, edits) in changes {
@@ -144,12 +145,16 @@ impl Client {
                 }
             }
         }
+
+        // The results are returned in the order of the changes.
         let indexes: BTreeMap<&ConfigTarget, usize> =
             changes.iter().map(|(target, _)| target).zip(0..).collect();
         results.sort_by_cached_key(|(target, _)| indexes.get(target).copied());
         Ok(results)
     }
 
+    /// Sends the changes in one request to `broker`, or to the controller if it is `None`. Returns a result for each
+    /// target.
     async fn alter_some(
         &self,
         broker: Option<NodeId>,

@@ -204,6 +204,8 @@ impl Client {
         Ok(results)
     }
 
+    /// Describes the configs of the targets with one request. If there is only one target, a failure of the request
+    /// becomes its result.
     async fn describe_configs_at(
         &self,
         route: Route<'_>,

@@ -71,24 +71,26 @@ impl EpochWalk {
         if self.left > 0 { self.next } else { None }
     }
 
-    /// Processes a response. `None` means that the broker knows no such epoch.
+    /// Adds the epoch in a response to the history, and chooses the next epoch to request or completes the history. `None`
+    /// means that the broker knows no such epoch.
     pub fn answer(&mut self, answer: Option<EpochEnd>) {
         let Some(asked) = self.next.take() else { return };
         self.left = self.left.saturating_sub(1);
-        let begin = |history: &mut EpochHistory, at: Offset| {
-            if let Some(newer) = history.steps.last_mut() {
-                newer.start = Some(at);
+        let set_start_of_oldest = |history: &mut EpochHistory, at: Offset| {
+            if let Some(oldest) = history.steps.last_mut() {
+                oldest.start = Some(at);
             }
         };
 
         // There is nothing below the first epoch. In this case, a broker returns the requested epoch and the start of
         // the first one.
         let Some(found) = answer.filter(|found| found.epoch <= asked && found.end > self.log_start) else {
-            begin(&mut self.history, self.log_start);
+            set_start_of_oldest(&mut self.history, self.log_start);
             self.history.is_complete = true;
             return;
         };
-        begin(&mut self.history, found.end);
+        // The epoch that was found ends where the next newer one starts.
+        set_start_of_oldest(&mut self.history, found.end);
 
         // `LeaderEpochFileCache#assign` removes an empty epoch when a newer one begins. If an older epoch seems to be
         // empty, the broker has found nothing below it, because the start of the log has moved during the search.
@@ -102,7 +104,7 @@ impl EpochWalk {
         match found.epoch.0.checked_sub(1).and_then(LeaderEpoch::from_wire) {
             Some(lower) => self.next = Some(lower),
             None => {
-                begin(&mut self.history, self.log_start);
+                set_start_of_oldest(&mut self.history, self.log_start);
                 self.history.is_complete = true;
             }
         }

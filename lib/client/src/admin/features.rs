@@ -27,6 +27,7 @@ impl Client {
         validate_only: bool,
     ) -> Result<(), Error> {
         let what = if validate_only { "check the new feature levels" } else { "change feature levels" };
+        // Version 0 has no field for this, so it cannot check a change without applying it.
         if validate_only {
             self.require::<UpdateFeaturesRequest>(1).await?;
         }

@@ -59,6 +59,7 @@ impl Client {
         Ok(results)
     }
 
+    /// Commits some of the offsets with one request. Returns a result for each partition.
     async fn commit_part(
         &self,
         id: &str,
@@ -74,14 +75,16 @@ impl Client {
             });
             OffsetCommitRequest::default()
                 .with_group_id(GroupId(wire_text(id)))
+                // With -1, the commit comes from outside the group.
                 .with_generation_id_or_member_epoch(-1)
                 .with_topics(topics)
         };
 
+        // An error about the coordinator repeats the whole request. All others are results of their partitions.
         let check = |response: &OffsetCommitResponse| {
             let mut codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
-            let moved = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
-            check_code(what.clone(), moved.unwrap_or(0), None)
+            let coordinator_error = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
+            check_code(what.clone(), coordinator_error.unwrap_or(0), None)
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
 

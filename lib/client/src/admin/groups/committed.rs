@@ -89,6 +89,8 @@ impl Client {
         self.ask_coordinators(ids, "read the offsets of groups", ask).await
     }
 
+    /// Reads all committed offsets of several groups from their coordinator with one request. With `is_stable`, offsets
+    /// that an open transaction may still change cause an error.
     async fn fetch_many(
         &self,
         node: NodeId,

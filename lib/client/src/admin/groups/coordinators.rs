@@ -46,25 +46,26 @@ impl Client {
         T: Send + 'static,
         F: Future<Output = Result<PerGroup<T>, Error>> + Send + 'static,
     {
-        let mut left: BTreeSet<String> = groups.iter().cloned().collect();
+        let mut unanswered: BTreeSet<String> = groups.iter().cloned().collect();
         let mut outcomes = PerGroup::new();
         let mut tries = RetryLoop::new(self, what);
 
         for attempt in 0.. {
-            let mut last = None;
-            for (group, outcome) in self.ask_once(&left, &ask).await {
+            let mut retriable_error = None;
+            for (group, outcome) in self.ask_once(&unanswered, &ask).await {
                 match outcome {
-                    Err(error) if self.is_retriable(&group, &error, attempt) => last = Some((group, error)),
+                    Err(error) if self.is_retriable(&group, &error, attempt) => retriable_error = Some(error),
                     outcome => {
-                        left.remove(&group);
+                        unanswered.remove(&group);
                         outcomes.insert(group, outcome);
                     }
                 }
             }
 
-            let Some((_, error)) = last else { break };
+            let Some(error) = retriable_error else { break };
             if let Err(error) = tries.again(error, Route::Any).await {
-                let repeated = left.into_iter().map(|group| (group, Err(repeat(&error, what))));
+                // There is no further attempt, so each remaining group gets a copy of the last error.
+                let repeated = unanswered.into_iter().map(|group| (group, Err(repeat(&error, what))));
                 outcomes.extend(repeated);
                 break;
             }
@@ -84,6 +85,8 @@ impl Client {
         }
     }
 
+    /// Makes one attempt for each group: finds its coordinator, and calls `ask` for batches of groups. At most
+    /// `REQUESTS_AT_ONCE` requests are pending at a time.
     async fn ask_once<T, F>(
         &self,
         groups: &BTreeSet<String>,

@@ -72,13 +72,13 @@ impl Client {
         let answer = self.ask(Route::Coordinator(id), &what, build).await?;
 
         let result = |name: &MemberName| {
-            let answer = answer.response.members.iter().find(|member| match name {
+            let answered = answer.response.members.iter().find(|member| match name {
                 MemberName::Member(id) => member.member_id.as_str() == id,
                 MemberName::Instance(id) => {
                     member.group_instance_id.as_ref().is_some_and(|instance| instance.as_str() == id)
                 }
             });
-            let code = answer.map_or(ErrorCode::UNKNOWN_SERVER_ERROR.0, |answer| answer.error_code);
+            let code = answered.map_or(ErrorCode::UNKNOWN_SERVER_ERROR.0, |member| member.error_code);
             (name.clone(), check_code(format!("remove {name} of group \"{id}\""), code, None))
         };
         Ok(members.iter().map(result).collect())

@@ -128,11 +128,11 @@ impl Client {
     /// exist.
     pub async fn describe_groups(&self, ids: &[String]) -> PerGroup<GroupDescription> {
         let mut described = PerGroup::new();
-        let mut left = ids.to_vec();
+        let mut not_found = ids.to_vec();
         // Holds the answers for classic groups if they were requested together with those for consumer groups.
-        let mut of_classic = None;
+        let mut classic_answers = None;
         for group_type in GroupType::LOOKUP_ORDER {
-            if left.is_empty() {
+            if not_found.is_empty() {
                 break;
             }
 
@@ -140,25 +140,27 @@ impl Client {
                 let ask = move |client: Client, node, groups: Vec<String>| async move {
                     client.describe_as(group_type, node, &groups).await
                 };
-                self.ask_coordinators(&left, "describe groups", ask)
+                self.ask_coordinators(&not_found, "describe groups", ask)
             };
-            let answers: PerGroup<_> = match of_classic.take() {
+            let answers: PerGroup<_> = match classic_answers.take() {
                 Some(answers) => answers,
+                // Asking for both types at once saves a round trip. The classic answers are used in the next round,
+                // and only for groups that are not consumer groups.
                 None if group_type == GroupType::Consumer && self.options().needs.brokers => {
                     let (answers, mut classic) = tokio::join!(ask_as(group_type), ask_as(GroupType::Classic));
                     classic.retain(|id, _| {
                         answers.get(id).is_some_and(|it| it.as_ref().is_err_and(is_not_of_that_type))
                     });
-                    of_classic = Some(classic);
+                    classic_answers = Some(classic);
                     answers
                 }
                 None => ask_as(group_type).await,
             };
 
-            left.clear();
+            not_found.clear();
             for (id, answer) in answers {
                 match answer {
-                    Err(error) if is_not_of_that_type(&error) => left.push(id),
+                    Err(error) if is_not_of_that_type(&error) => not_found.push(id),
                     Ok(group) => {
                         let coordinator = self.known_coordinator(&id);
                         described.insert(id, Ok(GroupDescription { coordinator, ..group }));
@@ -168,7 +170,7 @@ impl Client {
             }
         }
 
-        described.extend(left.into_iter().map(|id| {
+        described.extend(not_found.into_iter().map(|id| {
             let error = missing(error_subject(&id));
             (id, Err(error))
         }));

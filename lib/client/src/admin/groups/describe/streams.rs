@@ -143,6 +143,8 @@ fn of_topology(topology: &answer::Topology) -> Topology {
     Topology { epoch: topology.epoch, subtopologies }
 }
 
+/// Converts a member. Its topics and partitions are derived from the topology, and are unknown without one. `sizes`
+/// contains the partition counts of the topics that the group reads.
 fn of_member(
     member: answer::Member,
     topology: Option<&answer::Topology>,
