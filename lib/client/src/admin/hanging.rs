@@ -113,7 +113,8 @@ impl Client {
         found
     }
 
-    /// Sets the transactional ids and verdicts.
+    /// Asks the coordinators about the producers in `found`, and sets the transactional id and the verdict of each open
+    /// transaction. Adds failed requests to `found.failures`.
     async fn ask_transaction_coordinators(&self, found: &mut OpenTransactions) {
         let ids: BTreeSet<i64> = found.transactions.iter().map(|open| open.producer.id).collect();
         let filter = TransactionFilter { producer_ids: ids.into_iter().collect(), ..Default::default() };
@@ -125,7 +126,8 @@ impl Client {
             Err(error) => (Vec::new(), vec![(String::new(), error)]),
         };
 
-        let of_unlisted = match failures.first() {
+        // A coordinator that did not answer may know a producer that the others do not list.
+        let unlisted_verdict = match failures.first() {
             Some((_, error)) if error.is_unsupported() => TransactionVerdict::Unknown(
                 "this cluster does not list the transactions of its coordinators".to_owned(),
             ),
@@ -135,7 +137,7 @@ impl Client {
         failures.retain(|(_, error)| !error.is_unsupported());
         found.failures.extend(failures);
 
-        let mut known = BTreeMap::new();
+        let mut by_producer_id = BTreeMap::new();
         for listing in listings {
             let described = match self.describe_transaction(&listing.id).await {
                 Ok(described) => Ok(described),
@@ -147,14 +149,14 @@ impl Client {
                     Err(why)
                 }
             };
-            known.insert(listing.producer_id, (listing.id, described));
+            by_producer_id.insert(listing.producer_id, (listing.id, described));
         }
 
         for open in &mut found.transactions {
-            let known = known.get(&open.producer.id);
-            open.transactional_id = known.map(|(id, _)| id.clone());
-            open.verdict = match known {
-                None => of_unlisted.clone(),
+            let listed = by_producer_id.get(&open.producer.id);
+            open.transactional_id = listed.map(|(id, _)| id.clone());
+            open.verdict = match listed {
+                None => unlisted_verdict.clone(),
                 Some((_, Ok(described))) => verdict(open, described),
                 Some((_, Err(why))) => TransactionVerdict::Unknown(why.clone()),
             };

@@ -18,7 +18,7 @@ use crate::topic_partition::TopicPartition;
 
 impl Client {
     /// Repeats a request until every partition has a result or a permanent error, or the deadline has passed. `what`
-    /// describes the request for one partition.
+    /// describes the request for one partition. Updates the metadata between attempts, because leaders may have changed.
     pub(super) async fn ask_until_done<V: Clone, T, F: Future<Output = PartitionResult<T>>>(
         &self,
         mut tries: RetryLoop<'_>,
@@ -30,12 +30,15 @@ impl Client {
         let mut done = PartitionResult::new();
         for attempt in 0.. {
             let mut results = ask(left.clone(), tries.wait()).await;
-            let is_open =
+            let needs_retry =
                 |result: &Result<T, Error>| result.as_ref().is_err_and(|error| is_retriable(error, attempt));
-            let open: Vec<_> =
-                results.iter().filter(|(_, result)| is_open(result)).map(|(name, _)| name.clone()).collect();
+            let to_retry: Vec<_> = results
+                .iter()
+                .filter(|(_, result)| needs_retry(result))
+                .map(|(name, _)| name.clone())
+                .collect();
             let mut last_error = None;
-            for partition in &open {
+            for partition in &to_retry {
                 last_error = results.remove(partition).and_then(Result::err);
             }
             done.append(&mut results);

@@ -84,6 +84,8 @@ impl Client {
             .collect()
     }
 
+    /// Returns the local log directories of a broker, with the replicas of these topics or of all. Fails if another broker
+    /// answers at its address.
     async fn log_dirs_of(&self, broker: NodeId, topics: Option<&[String]>) -> Result<Vec<LogDir>, Error> {
         let what = format!("describe the directories of broker {broker}");
         let topics: Option<Vec<_>> = topics.map(|names| {
@@ -100,11 +102,13 @@ impl Client {
         let check = |response: &kr_wire::messages::DescribeLogDirsResponse| {
             check_code(what.clone(), response.error_code, None)
         };
-        // The short request comes first, so that its timeout does not include the long one.
+        // The short request comes first, so that its timeout does not include the long one. Its result is wrapped in `Ok`,
+        // so that an error of the long request takes precedence.
         let identity = async { Ok(self.check_identity(broker).await) };
         let (identity, answer) =
             tokio::try_join!(biased; identity, self.request(Route::Broker(broker), &what, build, check))?;
         identity?;
+
         // Before version 3, a denied request gets no error code and no directories.
         if answer.version < 3 && answer.response.results.is_empty() {
             check_code(what, ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0, None)?;

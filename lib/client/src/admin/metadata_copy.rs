@@ -159,7 +159,7 @@ impl Client {
             CopyStart::Log(from, epoch) => (from, epoch, None),
         };
 
-        let mut follow = MetadataFollower::new(leader.epoch, from, epoch);
+        let mut follower = MetadataFollower::new(leader.epoch, from, epoch);
         let mut copied = Vec::new();
         let mut bytes = 0;
         let mut leader_changes = 0;
@@ -169,15 +169,15 @@ impl Client {
         };
 
         loop {
-            let answer = self.read_metadata_log(&leader.address, &follow.wanted()).await?;
-            match follow.take(answer) {
+            let answer = self.read_metadata_log(&leader.address, &follower.wanted()).await?;
+            match follower.take(answer) {
                 FollowResult::Committed(batches) => {
                     bytes += batches.iter().map(|batch| batch.bytes.len()).sum::<usize>();
                     copied.extend(batches);
                     if bytes > LOG_BYTES {
                         return Err(failed("it is larger than 1 GiB"));
                     }
-                    if follow.is_at_head() {
+                    if follower.is_at_head() {
                         return Ok(MetadataCopy { snapshot, batches: copied });
                     }
                 }
@@ -190,7 +190,7 @@ impl Client {
                         Some(leader) => leader,
                         None => self.metadata_leader().await?,
                     };
-                    follow.led_in(leader.epoch);
+                    follower.led_in(leader.epoch);
                 }
                 FollowResult::Snapshot { .. } | FollowResult::Contradiction(_) => {
                     return Err(failed("it changed during the read; try again"));

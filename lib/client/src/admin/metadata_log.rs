@@ -194,6 +194,8 @@ fn fetch_request(wanted: &MetadataLogRequest, version: i16) -> FetchRequest {
     }
 }
 
+/// Interprets the response to a fetch of the metadata log. Errors about the leader or its epoch are returned as
+/// [`MetadataLogResponse::Moved`], with the address of the current leader if `endpoints` contains it.
 fn answer(
     what: &str,
     partition: FetchPartitionResponse,

@@ -187,7 +187,8 @@ impl Client {
     }
 }
 
-/// Combines the reports of brokers, controllers and the quorum. Pure function.
+/// Combines the reports of brokers, controllers and the quorum, ascending by node id. `None` means that a report is
+/// not available.
 fn merge(
     brokers: &[ClusterNode],
     controllers: Option<&[ClusterNode]>,
@@ -199,13 +200,14 @@ fn merge(
     }
 
     if let Some(quorum) = quorum {
-        for (replicas, part) in
+        // Voters come last, so that their role wins if a node is in both lists.
+        for (replicas, role) in
             [(&quorum.observers, QuorumRole::Observer), (&quorum.voters, QuorumRole::Voter)]
         {
             for replica in replicas {
                 let node = nodes.entry(replica.id).or_insert_with(|| Node::of(replica.id));
                 let is_leader = Some(replica.id) == quorum.leader;
-                node.quorum = Some(if is_leader { QuorumRole::Leader } else { part });
+                node.quorum = Some(if is_leader { QuorumRole::Leader } else { role });
                 node.directory = replica.directory;
             }
         }
@@ -221,6 +223,7 @@ fn merge(
         node.is_registered_controller = Some(true);
         node.controller_address.get_or_insert_with(|| controller.address.clone());
     }
+    // Without the list of controllers, the registration stays unknown.
     if controllers.is_some() {
         for node in nodes.values_mut() {
             node.is_registered_controller.get_or_insert(false);

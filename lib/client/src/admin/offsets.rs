@@ -202,6 +202,7 @@ impl Client {
         self.ask_each_leader(partitions, no_leader, ask).await
     }
 
+    /// Looks up offsets on one broker, without retries. The result contains every partition.
     async fn ask_broker(
         self,
         broker: NodeId,
@@ -209,9 +210,9 @@ impl Client {
         asker: LookupRole,
         wait: Duration,
     ) -> Vec<(TopicPartition, Result<FoundOffset, Error>)> {
-        let newest = partitions.iter().map(|(_, at)| at.first_version()).max().unwrap_or(1);
+        let required_version = partitions.iter().map(|(_, at)| at.first_version()).max().unwrap_or(1);
         let mut found = Vec::with_capacity(partitions.len());
-        if newest > 1 {
+        if required_version > 1 {
             found.extend(self.set_aside_unsupported(broker, &mut partitions).await);
             if partitions.is_empty() {
                 return found;
@@ -227,7 +228,7 @@ impl Client {
                 let topics = answer.response.topics;
                 let mut results =
                     by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index).peekable();
-                // Most brokers keep the order of the request.
+                // Most brokers keep the order of the request. After a mismatch, the other results move to a map.
                 let mut unordered = BTreeMap::new();
                 for (partition, _) in partitions {
                     let result = results
@@ -246,6 +247,7 @@ impl Client {
             }
             Err(error) => {
                 // The leader is down or cannot be used, which affects all of its partitions.
+                // An error with a code may be retried, so a permanent failure without a code must not get one.
                 let is_permanent = error.code().is_none() && retry::after(&error, 0) == RetryDecision::GiveUp;
                 let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
                 let reason = error.to_string();

@@ -54,6 +54,7 @@ impl Client {
             let request = ElectLeadersRequest::default()
                 .with_timeout_ms(timeout_ms)
                 .with_topic_partitions(topics.clone());
+            // Version 0 supports only preferred elections.
             match (version, election) {
                 (0, _) | (_, Election::Preferred) => request.with_election_type(0),
                 (_, Election::Unclean) => request.with_election_type(1),
@@ -87,6 +88,8 @@ impl Client {
         self.ask_until_done(tries, before.clone(), deletion, is_retriable, ask).await
     }
 
+    /// Deletes the records before these offsets on one leader; `None` stands for the high watermark. Returns the new log
+    /// start offset or an error for every partition.
     async fn ask_leader_to_delete(
         self,
         leader: NodeId,

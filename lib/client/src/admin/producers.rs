@@ -56,6 +56,7 @@ impl Client {
         results
     }
 
+    /// Returns the active producers of partitions on one broker, ascending by id. The result contains every partition.
     async fn producers_on(
         self,
         broker: NodeId,
@@ -70,7 +71,7 @@ impl Client {
         let answered = self.ask(Route::Broker(broker), &call, build).await;
 
         let mut results = PartitionResult::new();
-        let failure = match answered {
+        let request_error = match answered {
             Ok(answer) => {
                 let topics = answer.response.topics;
                 let found = by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index);
@@ -91,7 +92,7 @@ impl Client {
 
         for (topic_partition, ()) in partitions {
             let what = error_subject(&topic_partition);
-            results.entry(topic_partition).or_insert_with(|| match &failure {
+            results.entry(topic_partition).or_insert_with(|| match &request_error {
                 Some(error) => Err(repeat(error, &what)),
                 None => Err(missing_in_response(what)),
             });

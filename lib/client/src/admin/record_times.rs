@@ -65,7 +65,8 @@ impl Client {
         times
     }
 
-    /// Like [`Self::record_times`], for callers whose result is complete without the timestamps.
+    /// Like [`Self::record_times`], for callers whose result is complete without the timestamps. A partition fails if
+    /// `ROUNDS` fetches find no readable record.
     pub async fn find_record_times(
         &self,
         partitions: &BTreeMap<TopicPartition, Offset>,
@@ -73,23 +74,26 @@ impl Client {
     ) -> RecordTimes {
         let mut left = partitions.clone();
         let mut times = RecordTimes::new();
-        let mut alone: Vec<TopicPartition> = Vec::new();
+        let mut fetched_alone: Vec<TopicPartition> = Vec::new();
         self.learn_topics(left.keys()).await;
 
         for _ in 0..ROUNDS {
             if left.is_empty() {
                 break;
             }
-            for (topic_partition, step) in self.fetch_round(&left, &alone, isolation, &mut times).await {
+            for (topic_partition, step) in
+                self.fetch_round(&left, &fetched_alone, isolation, &mut times).await
+            {
                 match step {
                     Step::Done(outcome) => {
                         left.remove(&topic_partition);
                         times.insert(topic_partition, outcome);
                     }
                     Step::On(offset) => drop(left.insert(topic_partition, offset)),
-                    Step::Alone => alone.push(topic_partition),
+                    Step::Alone => fetched_alone.push(topic_partition),
                 }
             }
+            // `fetch_round` puts the errors of partitions without a leader directly into `times`.
             left.retain(|topic_partition, _| !times.contains_key(topic_partition));
         }
 
@@ -101,6 +105,8 @@ impl Client {
         times
     }
 
+    /// Fetches once from each partition in `left`, and returns its next step. Those in `alone` get a request of their own.
+    /// Partitions without a leader get an error in `times` instead of a step.
     async fn fetch_round(
         &self,
         left: &BTreeMap<TopicPartition, Offset>,
@@ -127,14 +133,14 @@ impl Client {
             }
         }
 
-        let many = by_leader.into_iter().flat_map(|(leader, wanted)| {
+        let combined = by_leader.into_iter().flat_map(|(leader, wanted)| {
             let parts: Vec<Vec<FetchRange>> =
                 wanted.chunks(PARTITIONS_PER_FETCH).map(<[FetchRange]>::to_vec).collect();
             parts.into_iter().map(move |part| (leader, part))
         });
         let single = single.into_iter().map(|(leader, one)| (leader, vec![one]));
 
-        let asked = many.chain(single).map(|(leader, wanted)| {
+        let fetches = combined.chain(single).map(|(leader, wanted)| {
             let client = self.clone();
             let options = ConsumerOptions {
                 isolation,
@@ -148,7 +154,7 @@ impl Client {
                 record_response(wanted, fetched)
             }
         });
-        all_results(asked.collect()).await.into_iter().flatten().collect()
+        all_results(fetches.collect()).await.into_iter().flatten().collect()
     }
 }
 
@@ -178,6 +184,8 @@ fn record_response(
     fetched.partitions.iter().filter_map(step).collect()
 }
 
+/// Decides how the search for the first readable record at or after `from` continues. `is_alone` is true if the fetch
+/// contained only this partition.
 fn next_step(
     topic_partition: &TopicPartition,
     from: Offset,

@@ -14,6 +14,8 @@ use crate::Client;
 use crate::error::Error;
 
 impl Client {
+    /// Reads the overrides of a resource and sends them back with the edits. Fails if that would lose an override whose
+    /// value the cluster does not reveal.
     pub(super) async fn replace_configs(
         &self,
         target: &ConfigTarget,

@@ -31,7 +31,8 @@ pub struct EligibleReplicas {
 }
 
 impl Client {
-    /// Returns the eligible leader replicas of the partitions of topics, or `None` if the cluster is too old.
+    /// Returns the eligible leader replicas of the partitions of topics, or `None` if the cluster is too old or `topics`
+    /// is empty.
     pub async fn eligible_replicas(
         &self,
         topics: &[&str],
@@ -72,8 +73,8 @@ impl Client {
                 Cursor::default().with_topic_name(next.topic_name).with_partition_index(next.partition_index)
             });
             // Stop if the cursor does not advance, because the loop would never end.
-            let topic_partition = |cursor: &Cursor| (cursor.topic_name.clone(), cursor.partition_index);
-            if next.is_none() || next.as_ref().map(topic_partition) <= cursor.as_ref().map(topic_partition) {
+            let position = |cursor: &Cursor| (cursor.topic_name.clone(), cursor.partition_index);
+            if next.is_none() || next.as_ref().map(position) <= cursor.as_ref().map(position) {
                 return Ok(Some(found));
             }
             cursor = next;

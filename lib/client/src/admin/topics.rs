@@ -234,6 +234,7 @@ impl Client {
             .collect()
     }
 
+    /// Sends the CreateTopics requests, with retries. Also records if the user may not describe the configs of a new topic.
     async fn request_creation(
         &self,
         topics: &[NewTopic],
@@ -242,12 +243,12 @@ impl Client {
         let what = if validate_only { "try to create topics" } else { "create topics" };
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
         let by_name: BTreeMap<&String, &NewTopic> = topics.iter().map(|topic| (&topic.name, topic)).collect();
-        let largest = topics.iter().map(NewTopic::records).max().unwrap_or(1);
+        let max_records_per_topic = topics.iter().map(NewTopic::records).max().unwrap_or(1);
 
         self.change_topics(
             what,
             topics.iter().map(|topic| topic.name.clone()).collect(),
-            largest,
+            max_records_per_topic,
             async |names, wait| {
                 let wanted = names.iter().filter_map(|name| by_name.get(name).copied());
                 let wanted: Vec<CreatableTopic> = wanted.map(creatable).collect();
@@ -262,9 +263,11 @@ impl Client {
                 let version = answer.version;
                 let results = answer.response.topics.into_iter().map(|result| {
                     let name = result.name.as_str().to_owned();
-                    let configs = Attempt::on_topic("describe the configs of", &name);
-                    let configs = check_code(configs, result.topic_config_error_code, None);
-                    self.note_denials("partition and replica counts", [&configs]);
+                    // Without the right to describe configs, the response also lacks these counts.
+                    let describing = Attempt::on_topic("describe the configs of", &name);
+                    let described = check_code(describing, result.topic_config_error_code, None);
+                    self.note_denials("partition and replica counts", [&described]);
+
                     let what = Attempt::on_topic("create", &name);
                     let checked = check_code(what, result.error_code, result.error_message.as_ref());
                     (name, checked.map(|()| created(&result, version)))
@@ -403,7 +406,8 @@ impl Client {
         Ok(results)
     }
 
-    /// Repeats a change until every topic has succeeded or has a permanent error.
+    /// Repeats a change until every topic has succeeded or has a permanent error. Returns the results in the order of
+    /// `names`. Fails as a whole only if the retries end before any topic has a result.
     async fn change_some_topics<T>(
         &self,
         what: &str,
@@ -422,6 +426,7 @@ impl Client {
                     for (name, result) in results.into_iter().filter(|(name, _)| asked.contains(name)) {
                         match result {
                             Err(error) if is_temporary(&error, attempt) => error_to_retry = Some(error),
+                            // An earlier attempt may have made the change already.
                             Err(error) if attempt > 0 => {
                                 drop(done.insert(name, Err(interpret_after_retry(error))))
                             }

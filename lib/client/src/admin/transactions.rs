@@ -106,6 +106,7 @@ impl Client {
         Ok(listed)
     }
 
+    /// Lists the transactions that one broker coordinates. Brokers without version 1 ignore the filter by duration.
     async fn transactions_on(
         &self,
         broker: NodeId,
@@ -130,6 +131,7 @@ impl Client {
                 check_code(what.clone(), response.error_code, None)
             })
             .await?;
+        // If brokers share an address, the listing may come from another one.
         self.check_shared_address(broker).await?;
 
         let listing =

@@ -275,6 +275,7 @@ impl Client {
         Ok(denied.map(|state| state.transactional_id.0.as_str().to_owned()).collect())
     }
 
+    /// Returns the reason why resources of this type may be hidden from the user, or `None` if there is none.
     fn find_gap(&self, kind: ResourceType) -> BoxFuture<'_, Result<Option<Gap>, Error>> {
         Box::pin(async move {
             // Groups need no ACLs, only the answer whether they can be read. The cluster has the fewest.
@@ -290,30 +291,32 @@ impl Client {
                 Err(Error::Broker { .. }) => Some(Vec::new()),
                 Err(error) => return Err(error),
             };
+            let may_read_acls = acls.is_some();
 
             if kind == ResourceType::Group {
-                return Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, "")));
+                return Ok((!may_read_acls).then(|| Gap::missing(DESCRIBE_CLUSTER, "")));
             }
             if kind == ResourceType::User {
                 // No request reveals this right. Only brokers and administrators have ClusterAction, so it stands in.
                 let allowed = self.cluster_operations().await;
                 let is_admin =
-                    acls.is_some() && allowed.is_none_or(|all| all.allows(AclOperation::ClusterAction));
+                    may_read_acls && allowed.is_none_or(|all| all.allows(AclOperation::ClusterAction));
                 let detail = " to see those of other owners";
                 return Ok((!is_admin).then(|| Gap::missing("DescribeTokens on all users", detail)));
             }
 
             let mut probes = probes(kind, acls.as_deref().unwrap_or_default());
             if kind == ResourceType::Topic {
+                // A topic in the metadata is visible, so it needs no probe.
                 let view = self.view();
                 probes.retain(|probe| view.topic(&probe.name).is_none());
             }
             if let Some(probe) = self.first_denied(kind, &probes).await? {
-                let all =
+                let listing =
                     if kind == ResourceType::Topic { Listing::Topics } else { Listing::TransactionalIds };
-                return Ok(Some(Gap::missing(&format!("Describe on all {}", all.name()), &probe.detail)));
+                return Ok(Some(Gap::missing(&format!("Describe on all {}", listing.name()), &probe.detail)));
             }
-            Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, " to check that no ACL hides any")))
+            Ok((!may_read_acls).then(|| Gap::missing(DESCRIBE_CLUSTER, " to check that no ACL hides any")))
         })
     }
 

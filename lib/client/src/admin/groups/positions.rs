@@ -151,6 +151,8 @@ impl Client {
         Ok((described, consumed))
     }
 
+    /// Extends the committed `offsets` of each group to all partitions that it consumes, in all topics or `only` in
+    /// these. Also updates the metadata of the topics, and records whether missing rights may hide offsets.
     async fn consumed_with(
         &self,
         groups: &BTreeMap<String, Subscription>,
@@ -160,30 +162,37 @@ impl Client {
         let only: Option<BTreeSet<&str>> = only.map(|only| only.iter().copied().collect());
         let is_wanted = |topic: &str| only.as_ref().is_none_or(|only| only.contains(topic));
         let mut consumed = PerGroup::new();
-        let mut topics: BTreeMap<String, BTreeSet<Arc<str>>> = BTreeMap::new();
+        let mut topics_by_group: BTreeMap<String, BTreeSet<Arc<str>>> = BTreeMap::new();
         for (id, offsets) in offsets {
-            let found = offsets.map(|offsets| {
-                let committed = offsets
-                    .into_iter()
-                    .map(|(topic_partition, committed)| (topic_partition, Some(committed)));
-                let mut found: ConsumedPartitions = committed.collect();
-                for topic_partition in groups.get(&id).into_iter().flat_map(|group| &group.assigned) {
-                    found.entry(topic_partition.clone()).or_default();
+            let offsets = match offsets {
+                Ok(offsets) => offsets,
+                Err(error) => {
+                    consumed.insert(id, Err(error));
+                    continue;
                 }
-                found.retain(|topic_partition, _| is_wanted(&topic_partition.topic));
+            };
+            let subscription = groups.get(&id);
 
-                let subscribed = groups.get(&id).into_iter().flat_map(|group| group.topics.iter().cloned());
-                let names =
-                    found.keys().map(|topic_partition| Arc::clone(&topic_partition.topic)).chain(subscribed);
-                topics.insert(id.clone(), names.filter(|topic| is_wanted(topic)).collect());
-                found
-            });
-            consumed.insert(id, found);
+            let committed =
+                offsets.into_iter().map(|(topic_partition, committed)| (topic_partition, Some(committed)));
+            let mut found: ConsumedPartitions = committed.collect();
+            for topic_partition in subscription.into_iter().flat_map(|group| &group.assigned) {
+                found.entry(topic_partition.clone()).or_default();
+            }
+            found.retain(|topic_partition, _| is_wanted(&topic_partition.topic));
+
+            let subscribed = subscription.into_iter().flat_map(|group| group.topics.iter().cloned());
+            let names =
+                found.keys().map(|topic_partition| Arc::clone(&topic_partition.topic)).chain(subscribed);
+            topics_by_group.insert(id.clone(), names.filter(|topic| is_wanted(topic)).collect());
+            consumed.insert(id, Ok(found));
         }
 
-        let names: BTreeSet<&str> = topics.values().flatten().map(|topic| &**topic).collect();
+        let names: BTreeSet<&str> = topics_by_group.values().flatten().map(|topic| &**topic).collect();
         // A short command has only just read the topics that it knows.
-        if names.iter().any(|name| !self.options().needs.brokers || self.view().topic(name).is_none()) {
+        let is_metadata_current =
+            |name: &&str| self.options().needs.brokers && self.view().topic(name).is_some();
+        if !names.iter().all(is_metadata_current) {
             let names: Vec<&str> = names.into_iter().collect();
             self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
         }
@@ -196,10 +205,11 @@ impl Client {
             self.note_hidden_offsets(&consumed).await;
         }
 
+        // The other partitions of these topics count as consumed, without a committed offset.
         let view = self.view();
         for (id, found) in &mut consumed {
             let Ok(found) = found else { continue };
-            for name in topics.get(id).into_iter().flatten() {
+            for name in topics_by_group.get(id).into_iter().flatten() {
                 let partitions = view.topic(name).into_iter().flat_map(|topic| &topic.partitions);
                 for partition in partitions {
                     found.entry(TopicPartition::new(Arc::clone(name), partition.id)).or_default();
@@ -209,7 +219,8 @@ impl Client {
         Ok(consumed)
     }
 
-    /// Adds the bounds of the logs.
+    /// Returns the positions of groups: their committed offsets with the high watermarks and the `wanted` bounds of the
+    /// logs.
     pub async fn positions(
         &self,
         consumed: BTreeMap<String, ConsumedPartitions>,
@@ -219,10 +230,11 @@ impl Client {
             consumed.values().flat_map(|found| found.keys().cloned()).collect();
         self.learn_topics(partitions.iter()).await;
 
-        // Most groups have read to the end. A client that polls saves the other requests, and a command a round trip.
+        // Most groups have read to the end and need no other bounds. A client that polls waits for the high watermarks
+        // and saves requests. A short command requests everything at once and saves a round trip.
         let is_at_once = wanted == Bounds::All || self.options().needs.brokers;
         let none = BTreeSet::new();
-        let (ends, mut others) = tokio::join!(
+        let (ends, mut other_bounds) = tokio::join!(
             biased;
             self.bounds(&partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted),
             self.other_bounds(if is_at_once { &partitions } else { &none }, wanted)
@@ -240,12 +252,15 @@ impl Client {
         let incomplete: BTreeSet<TopicPartition> =
             consumed.values().flatten().filter_map(needs_more).collect();
         if !is_at_once {
-            others = self.other_bounds(&incomplete, wanted).await;
+            other_bounds = self.other_bounds(&incomplete, wanted).await;
         }
+        let [starts, stable_ends] = other_bounds;
         for partition in incomplete {
-            let found = others.each_ref().map(|bounds| bounds.get(&partition).copied().flatten());
+            let start = starts.get(&partition).copied().flatten();
+            let stable_end = stable_ends.get(&partition).copied().flatten();
             let log = logs.entry(partition).or_default();
-            [log.start, log.stable_end] = found;
+            log.start = start;
+            log.stable_end = stable_end;
         }
 
         let position = |(partition, committed): (TopicPartition, Option<CommittedOffset>)| {

@@ -79,11 +79,12 @@ impl Client {
             AlterShareGroupOffsetsRequest::default().with_group_id(GroupId(wire_text(id))).with_topics(topics)
         };
 
+        // A coordinator error in any partition repeats the whole request.
         let check = |response: &AlterShareGroupOffsetsResponse| {
             let mut codes =
                 response.responses.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
-            let moved = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
-            check_code(what.clone(), moved.unwrap_or(0), None)
+            let coordinator_error = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
+            check_code(what.clone(), coordinator_error.unwrap_or(0), None)
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
 
