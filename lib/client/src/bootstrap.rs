@@ -32,6 +32,7 @@ const SLOW_HEAD_START: Duration = Duration::from_millis(250);
 ///
 /// Without SASL, ApiVersions and Metadata are sent together, so that the client is ready after one round trip.
 pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, MetadataResponse), Error> {
+    // TLS, SASL and tunnels need more round trips.
     let is_quick = options.security.protocol() == SecurityProtocol::Plaintext && options.tunnel.is_direct();
     let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
 
@@ -52,6 +53,7 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
         match attempt {
             Ok(Ok(connected)) => return Ok(connected),
             Ok(Err(error)) => {
+                // The first error is reported, unless a later one shows that a broker was reachable.
                 let is_more_telling =
                     failure.is_none() || matches!(error, Error::Security { .. } | Error::TooOld { .. });
                 if is_more_telling {
@@ -90,6 +92,8 @@ async fn introduce_or_retry(
     Ok((connection, metadata))
 }
 
+/// Connects to one bootstrap server and reads the nodes of the cluster. The nodes of a controller are converted to the
+/// form of a Metadata response.
 async fn introduce(
     address: &Address,
     options: &Options,
@@ -102,12 +106,14 @@ async fn introduce(
         let controllers = connection.call(version, controllers_request(), wait).await?;
         return Ok((Arc::new(connection), of_controllers(controllers)?));
     }
-    let early = || metadata_request(Topics::Named(&[]));
+
+    let nodes_request = || metadata_request(Topics::Named(&[]));
     if fallback::is_cautious(options) {
         connection.handshake(wait).await?;
     } else {
+        // Assuming a version of Metadata saves a round trip.
         let (versions, metadata) =
-            tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, early(), wait));
+            tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, nodes_request(), wait));
         match (versions, metadata) {
             // The first timeout closes the connection, so the other request has only lost it.
             (Err(_), Err(late @ Error::NoAnswer { .. })) => return Err(late),
@@ -122,7 +128,7 @@ async fn introduce(
     let connection =
         if connection.is_open() { connection } else { Connection::open(address, options).await? };
     connection.handshake(wait).await?;
-    match connection.call(version, early(), wait).await {
+    match connection.call(version, nodes_request(), wait).await {
         Ok(metadata) => Ok((Arc::new(connection), metadata)),
         // A listener with SASL answers ApiVersions, but closes the connection after any other request without
         // authentication.

@@ -98,6 +98,7 @@ pub(crate) async fn fetch(
         };
         wanted.iter().filter_map(id).collect()
     };
+    // If the id of a topic is unknown, use the last version that identifies topics by name.
     if version >= BY_ID && wanted.iter().any(|wanted| !ids.contains_key(&wanted.topic_partition.topic)) {
         version = BY_ID - 1;
     }
@@ -108,6 +109,7 @@ pub(crate) async fn fetch(
     };
 
     let topics = by_topic(wanted, options);
+    // The response may contain only the ids.
     let names: BTreeMap<TopicRef, Arc<str>> =
         topics.iter().map(|(topic, _)| (reference(topic), Arc::clone(topic))).collect();
     let topic = |(topic, partitions): (Arc<str>, Vec<FetchPartition>)| FetchTopic {

@@ -140,6 +140,8 @@ impl<'a> RetryLoop<'a> {
         Box::pin(self.try_again(error, route))
     }
 
+    /// Pauses before the next attempt, and updates or forgets the cached state that the error shows to be outdated. Fails
+    /// if the error is permanent or the pause would pass the deadline.
     async fn try_again(&mut self, error: Error, route: Route<'_>) -> Result<(), Error> {
         let RetryDecision::Again(stale) = retry::after(&error, self.attempt) else { return Err(error) };
         if matches!(route, Route::Broker(_)) && error.code() == Some(ErrorCode::BROKER_NOT_AVAILABLE) {

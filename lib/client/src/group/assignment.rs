@@ -25,7 +25,8 @@ pub(super) struct AssignedTopics {
 }
 
 impl GroupConsumer {
-    /// Computes the assignment of all members, as the leader of the group.
+    /// Computes the assignment of all members, as the leader of the group. Stores the partition counts that it is based
+    /// on, so that added partitions are noticed.
     pub(super) async fn compute_assignment(
         &mut self,
         joined: &JoinGroupResponse,
@@ -53,14 +54,14 @@ impl GroupConsumer {
         });
         let counts: BTreeMap<_, _> = counted.collect();
 
-        let shares = consumer_protocol::range(&members, &counts);
+        let assignments = consumer_protocol::range(&members, &counts);
         self.as_leader = Some(AssignedTopics { counts, checked_at: Instant::now() });
-        let share = |(member, partitions): (String, Vec<TopicPartition>)| {
+        let encode = |(member, partitions): (String, Vec<TopicPartition>)| {
             SyncGroupRequestAssignment::default()
                 .with_member_id(wire_text(&member))
                 .with_assignment(consumer_protocol::encode_assignment(&partitions).into())
         };
-        Ok(shares.into_iter().map(share).collect())
+        Ok(assignments.into_iter().map(encode).collect())
     }
 
     /// Returns true if this member leads the group and a topic has partitions that it has not assigned. The coordinator
@@ -83,7 +84,8 @@ impl GroupConsumer {
     }
 
     /// Starts to read at the committed offsets, or at the position in the options. A partition that this member had
-    /// before the rebalance continues at its position, unless the committed offset is later.
+    /// before the rebalance continues at its position, unless the committed offset is later. `partitions` must be in
+    /// ascending order.
     pub(super) async fn begin(&mut self, partitions: &[TopicPartition]) -> Result<(), Error> {
         let committed = self.client.stable_offsets(&self.options.group).await?;
         let committed =
@@ -92,6 +94,7 @@ impl GroupConsumer {
             partitions.binary_search(topic_partition).is_ok() && committed(topic_partition) <= Some(*own)
         });
 
+        // The counts at the first assignment show which partitions are added later.
         for topic in &self.options.topics {
             let count = self.client.view().topic(topic).map(|topic| topic.partitions.len());
             if let Some(count) = count {

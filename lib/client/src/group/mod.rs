@@ -264,8 +264,10 @@ impl GroupConsumer {
         Ok(())
     }
 
-    /// Joins the group and returns the assigned partitions. Repeats this until a rebalance is complete.
+    /// Joins the group, starts to read the assigned partitions and returns them. Repeats JoinGroup and SyncGroup until a
+    /// rebalance is complete.
     async fn join(&mut self) -> Result<Vec<TopicPartition>, Error> {
+        // Reading stops during the rebalance. The positions are kept for partitions that are assigned again.
         self.resumed.append(self.consumer.positions_mut());
         self.consumer.assign(Vec::new());
         self.as_leader = None;
@@ -296,12 +298,12 @@ impl GroupConsumer {
 
             self.member_id = joined.member_id.as_str().to_owned();
             let generation = joined.generation_id;
-            let shares = if joined.leader == joined.member_id {
+            let assignments = if joined.leader == joined.member_id {
                 self.compute_assignment(&joined).await?
             } else {
                 Vec::new()
             };
-            match self.sync(generation, shares).await? {
+            match self.sync(generation, assignments).await? {
                 Ok(partitions) => {
                     let heartbeat_at = Instant::now() + self.heartbeat_interval();
                     self.begin(&partitions).await?;
@@ -356,10 +358,12 @@ impl GroupConsumer {
         Ok(self.ask_with_extra_time(&what, extra_time, build, |response| response.error_code).await?.1)
     }
 
+    /// Sends SyncGroup and returns the partitions of this member. Only the leader has `assignments` to send. The inner
+    /// error is a code after which the member must join again.
     async fn sync(
         &mut self,
         generation: i32,
-        shares: Vec<SyncGroupRequestAssignment>,
+        assignments: Vec<SyncGroupRequestAssignment>,
     ) -> Result<Result<Vec<TopicPartition>, ErrorCode>, Error> {
         let group = GroupId(wire_text(&self.options.group));
         let member = wire_text(&self.member_id);
@@ -370,7 +374,7 @@ impl GroupConsumer {
                 .with_group_instance_id(if version >= 3 { instance.clone() } else { None })
                 .with_generation_id(generation)
                 .with_member_id(member.clone())
-                .with_assignments(shares.clone());
+                .with_assignments(assignments.clone());
             match version {
                 0..5 => request,
                 _ => request
@@ -397,7 +401,8 @@ impl GroupConsumer {
         Ok(Ok(partitions))
     }
 
-    /// Commits offsets as a member of the current generation. Fails with UNKNOWN_MEMBER_ID while it is outside the group.
+    /// Commits offsets as a member of the current generation, unless all of them are committed already. Fails with
+    /// UNKNOWN_MEMBER_ID while it is outside the group.
     pub async fn commit(&mut self, positions: &BTreeMap<TopicPartition, Offset>) -> Result<(), Error> {
         let is_committed = |(topic_partition, offset)| self.committed.get(topic_partition) == Some(offset);
         if positions.iter().all(is_committed) {
@@ -477,13 +482,14 @@ impl GroupConsumer {
     }
 
     /// Sends a request to the current coordinator and waits `extra_time` longer than usual for the response. Error
-    /// codes about the membership are returned to the caller.
+    /// codes about the membership and permanent ones are returned to the caller, and others are retried. `code_of` reads
+    /// the error code of a response.
     async fn ask_with_extra_time<R: crate::calls::Call>(
         &mut self,
         what: &str,
         extra_time: Duration,
         build: impl Fn(i16) -> R + Sync,
-        code: impl Fn(&R::Response) -> i16,
+        code_of: impl Fn(&R::Response) -> i16,
     ) -> Result<(ErrorCode, R::Response), Error> {
         let group = self.options.group.clone();
         let route = Route::Coordinator(&group);
@@ -493,7 +499,7 @@ impl GroupConsumer {
             let wait = tries.wait() + extra_time;
             let error = match self.client.once(route, ConnectionUse::Group, wait, &build).await {
                 Ok(answer) => {
-                    let code = ErrorCode(code(&answer.response));
+                    let code = ErrorCode(code_of(&answer.response));
                     let is_of_membership = matches!(
                         code,
                         ErrorCode::REBALANCE_IN_PROGRESS

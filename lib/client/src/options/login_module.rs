@@ -15,10 +15,11 @@ const OAUTH_OPTIONS: [&str; 4] = ["clientId", "clientSecret", "scope", "unsecure
 /// Sets the options of a login module, and records those that are not supported. `line` may also be a JAAS file with
 /// the section `KafkaClient`.
 pub(super) fn apply(options: &mut Options, line: &str) -> Result<(), InvalidValue> {
-    let of_file = |why| jaas::parse(&jaas::section(line, "KafkaClient").ok_or(why)?);
-    let entry = jaas::parse(line).or_else(of_file).map_err(InvalidValue::Refused)?;
+    let parse_as_file = |line_error| jaas::parse(&jaas::section(line, "KafkaClient").ok_or(line_error)?);
+    let entry = jaas::parse(line).or_else(parse_as_file).map_err(InvalidValue::Refused)?;
 
     let sasl = options.security.sasl_mut();
+    // Each arm applies the options of its module, and returns a test for the option names that it knows.
     let is_used: fn(&str) -> bool = match entry.module.as_str() {
         "PlainLoginModule" | "ScramLoginModule" => {
             sasl.username = entry.option("username").and_then(filled);

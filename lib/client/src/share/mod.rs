@@ -173,7 +173,8 @@ impl ShareConsumer {
         }
     }
 
-    /// Returns the next event. Fails if the member gets no partitions within the timeout of a call.
+    /// Returns the next event, and sends heartbeats and fetches while it waits. Fails if the member gets no partitions
+    /// within the timeout of a call.
     pub async fn next(&mut self) -> Result<ShareEvent, Error> {
         loop {
             if Instant::now() >= self.heartbeat_at {
@@ -184,6 +185,7 @@ impl ShareConsumer {
                         if self.options.follows && self.was_assigned && retry::is_temporary(&error) =>
                     {
                         self.heartbeat_at = Instant::now() + AFTER_FAILURE;
+                        // The time limit for getting partitions starts again.
                         self.joined_at = Instant::now();
                         return Ok(ShareEvent::Delayed(error));
                     }
@@ -291,7 +293,8 @@ impl ShareConsumer {
         Ok(answer.response)
     }
 
-    /// Joins the group or sends a heartbeat. Returns the partitions if the assignment has changed.
+    /// Joins the group or sends a heartbeat, and schedules the next one. Returns the partitions if the assignment has
+    /// changed. A fenced member drops its state and joins again with the next heartbeat.
     async fn heartbeat(&mut self) -> Result<Option<Vec<TopicPartition>>, Error> {
         let answer = self.send_heartbeat(self.epoch).await?;
         let now = Instant::now();
@@ -314,7 +317,7 @@ impl ShareConsumer {
         let interval = Duration::from_millis(u64::try_from(answer.heartbeat_interval_ms).unwrap_or(0));
         let interval = interval.clamp(UNTIL_ASSIGNED, Duration::from_secs(15));
 
-        let known = self.assigned.clone();
+        let previous = self.assigned.clone();
         if let Some(assignment) = &answer.assignment {
             self.assigned = self.partitions_of(assignment).await?;
         }
@@ -330,7 +333,7 @@ impl ShareConsumer {
             return Err(Error::TimedOut { what, after: self.client.options().timeout, source });
         }
 
-        if known == self.assigned {
+        if previous == self.assigned {
             return Ok(None);
         }
         self.quiet_since = None;
@@ -386,6 +389,7 @@ impl ShareConsumer {
         let ids: BTreeMap<Arc<str>, TopicId> =
             self.topic_ids().into_iter().map(|(id, name)| (name, id)).collect();
         let mut wake_at = self.heartbeat_at;
+        // A session without wanted partitions may still have to acknowledge records or forget partitions.
         for (leader, session) in &mut self.sessions {
             let wanted = by_leader.remove(leader).unwrap_or_default();
             if let Some(at) = session.backoff_until(now) {
@@ -416,7 +420,8 @@ impl ShareConsumer {
         Ok(())
     }
 
-    /// Processes the response to a fetch.
+    /// Processes the response to a fetch: queues its events, learns new leaders, and notes whether all sessions are quiet.
+    /// Fails after a permanent error, or after lasting temporary ones unless the member follows the topics.
     fn handle_result(&mut self, completed: RequestResult) -> Result<(), Error> {
         let RequestResult { leader, outcome } = completed;
         let Some(session) = self.sessions.get_mut(&leader) else { return Ok(()) };

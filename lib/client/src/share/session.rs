@@ -154,7 +154,7 @@ impl Session {
     }
 
     /// Returns the next fetch with all stored acknowledgements, or `None` if there is nothing to send or a fetch is
-    /// pending.
+    /// pending. Changes the partitions of the session to `wanted`, and marks the fetch as pending.
     pub fn begin(
         &mut self,
         wanted: &BTreeSet<TopicPartition>,
@@ -171,7 +171,8 @@ impl Session {
             self.dealt.clear();
         }
 
-        let mut dealt = std::mem::take(&mut self.dealt);
+        // The request lists only changes: acknowledgements, and partitions that leave or enter the session.
+        let mut acknowledgements = std::mem::take(&mut self.dealt);
         let mut topics: BTreeMap<TopicId, Vec<FetchPartition>> = BTreeMap::new();
         let mut names = BTreeMap::new();
         let mut gone: BTreeMap<TopicId, Vec<i32>> = BTreeMap::new();
@@ -180,15 +181,16 @@ impl Session {
             if !wanted.contains(topic_partition) {
                 gone.entry(*id).or_default().push(topic_partition.partition.0);
             }
-            if let Some(dealt) = dealt.remove(topic_partition) {
-                topics.entry(*id).or_default().push(partition(topic_partition, &dealt));
+            if let Some(ranges) = acknowledgements.remove(topic_partition) {
+                topics.entry(*id).or_default().push(partition(topic_partition, &ranges));
             }
         }
 
         self.known.retain(|topic_partition, _| wanted.contains(topic_partition));
         for topic_partition in wanted {
             let Some(id) = ids.get(&topic_partition.topic) else { continue };
-            if self.known.insert(topic_partition.clone(), *id).is_none() {
+            let is_new = self.known.insert(topic_partition.clone(), *id).is_none();
+            if is_new {
                 names.insert(*id, Arc::clone(&topic_partition.topic));
                 topics.entry(*id).or_default().push(partition(topic_partition, &[]));
             }
@@ -196,7 +198,7 @@ impl Session {
         self.is_fetching = true;
         self.asked_at = Some(Instant::now());
 
-        let millis = i32::try_from(options.max_wait.as_millis()).unwrap_or(i32::MAX);
+        let max_wait_ms = i32::try_from(options.max_wait.as_millis()).unwrap_or(i32::MAX);
         let topic = |(id, partitions): (TopicId, Vec<FetchPartition>)| {
             FetchTopic::default().with_topic_id(id.0).with_partitions(partitions)
         };
@@ -207,7 +209,7 @@ impl Session {
             .with_group_id(Some(GroupId(StrBytes::from_string(options.group.clone()))))
             .with_member_id(Some(member_id.clone()))
             .with_share_session_epoch(self.epoch)
-            .with_max_wait_ms(millis)
+            .with_max_wait_ms(max_wait_ms)
             .with_min_bytes(1)
             .with_max_bytes(options.max_bytes)
             .with_max_records(options.max_records)
@@ -225,22 +227,23 @@ impl Session {
         options: &ShareOptions,
         member_id: &StrBytes,
     ) -> Result<(), Error> {
+        // The leader has no session to close.
         if self.epoch == 0 {
             return Ok(());
         }
 
         let mut topics: BTreeMap<TopicId, Vec<AcknowledgePartition>> = BTreeMap::new();
-        for (topic_partition, dealt) in &self.dealt {
+        for (topic_partition, ranges) in &self.dealt {
             let Some(id) = self.known.get(topic_partition) else { continue };
-            let batch = |dealt: &AcknowledgedRange| {
+            let batch = |range: &AcknowledgedRange| {
                 FinalBatch::default()
-                    .with_first_offset(dealt.first.0)
-                    .with_last_offset(dealt.last.0)
-                    .with_acknowledge_types(vec![dealt.what as i8])
+                    .with_first_offset(range.first.0)
+                    .with_last_offset(range.last.0)
+                    .with_acknowledge_types(vec![range.what as i8])
             };
             let partition = AcknowledgePartition::default()
                 .with_partition_index(topic_partition.partition.0)
-                .with_acknowledgement_batches(dealt.iter().map(batch).collect());
+                .with_acknowledgement_batches(ranges.iter().map(batch).collect());
             topics.entry(*id).or_default().push(partition);
         }
 
