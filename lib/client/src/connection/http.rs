@@ -128,6 +128,7 @@ impl HttpConnection {
         let url = request.uri().clone();
         tracing::debug!(method = %request.method(), url = %redact(&url.to_string()), "send");
 
+        // Only a proxy that forwards the request needs the absolute URL.
         if !is_forwarded {
             *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
         }
@@ -136,6 +137,7 @@ impl HttpConnection {
 
         Box::pin(async move {
             let mut exchange = Box::pin(exchange(&mut sender, request, tls, body_max_bytes));
+            // The driver does the I/O of the connection, so the exchange advances only while both are polled.
             let ended = tokio::select! {
                 biased;
                 response = &mut exchange => {
@@ -144,6 +146,7 @@ impl HttpConnection {
                 }
                 ended = &mut driver => ended,
             };
+            // The connection has ended. Dropping its driver fails an exchange that still waits for it.
             drop(driver);
 
             // A server may close abruptly after a complete response.

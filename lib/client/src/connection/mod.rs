@@ -195,6 +195,7 @@ impl Connection {
         let versions = OnceLock::new();
         let mut expires = None;
         if let Some(mut authenticated) = authenticated {
+            // Bytes that were read during the login but not consumed belong to the next frame.
             frames.push(authenticated.frames.buffer());
             expires = authenticated.expires;
             // The cell was just created, so this cannot fail.
@@ -563,7 +564,8 @@ async fn write_frame<S: AsyncWrite + Unpin>(stream: &mut S, frame: &Frame) -> io
     stream.flush().await
 }
 
-/// Reads responses until the broker closes the connection or sends invalid data.
+/// Passes responses to their callers until the broker closes the connection, sends invalid data or is too slow. Then
+/// fails all pending requests with the cause.
 async fn read<S>(mut stream: S, mut frames: FrameReader, shared: Arc<SharedState>, tls: Option<Tls>)
 where
     S: AsyncRead + Send + Unpin + 'static,
@@ -589,8 +591,9 @@ where
             Ok(None) => {
                 let after = frame_started.get_or_insert_with(Instant::now).elapsed();
                 let bytes = frames.buffer().len();
-                let is_drip = after >= DRIP_AFTER && (bytes as u64) < DRIP_BYTES * after.as_secs();
-                if is_drip && !shared.awaits_records() {
+                let is_too_slow = after >= DRIP_AFTER && (bytes as u64) < DRIP_BYTES * after.as_secs();
+                // Records may come from a slow disk.
+                if is_too_slow && !shared.awaits_records() {
                     break Failure::TooSlow { bytes, after };
                 }
             }

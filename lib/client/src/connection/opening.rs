@@ -350,12 +350,12 @@ impl Handshake<'_> {
             api: R::NAME,
             reason,
         };
-        let (correlation_id, length) = decode_response_header(R::KEY, version, &answer)
+        let (correlation_id, header_bytes) = decode_response_header(R::KEY, version, &answer)
             .map_err(|error| invalid(format!("the response has no header: {error}")))?;
         if correlation_id != self.correlation_id {
             return Err(invalid("it belongs to another request".to_owned()));
         }
-        Ok(answer.slice(length..))
+        Ok(answer.slice(header_bytes..))
     }
 
     /// Error for received bytes that are not a frame.

@@ -116,6 +116,7 @@ pub async fn probe(address: &Address, options: &Options) -> ProbeResult {
     second
 }
 
+/// Runs the steps and records the outcome and duration of each in `probe`. Returns `None` at the first one that fails.
 async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) -> Option<()> {
     let began = Instant::now();
     let resolved = resolve(address, options).await;
@@ -130,11 +131,11 @@ async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) ->
         let secured = opening::secure(stream, address, options).await;
         let stream = probe.note(Step::Tls, began, secured, |_| String::new())?;
         if let Stream::Tls(tls, _) = &stream {
-            let seen = view(tls);
-            if let Some(taken) = probe.steps.last_mut() {
-                taken.outcome = Ok(format!("{} {}", seen.version, seen.cipher_suite));
+            let details = view(tls);
+            if let Some(tls_step) = probe.steps.last_mut() {
+                tls_step.outcome = Ok(format!("{} {}", details.version, details.cipher_suite));
             }
-            probe.tls = Some(seen);
+            probe.tls = Some(details);
         }
         stream
     } else {
@@ -147,6 +148,7 @@ async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) ->
         let began = Instant::now();
         let ticket = kerberos.describe_ticket(options.request_timeout).await;
         probe.note(Step::Ticket, began, ticket.map_err(failed), String::clone)?;
+
         let began = Instant::now();
         let begun = kerberos.begin(&address.host, options.request_timeout).await;
         probe.note(Step::ServiceTicket, began, begun.map_err(failed), |begun| begun.server().to_owned())?;

@@ -171,6 +171,8 @@ pub async fn request_token(endpoint: &Endpoint, options: &Options) -> Result<Tok
         .unwrap_or_else(|_| Err(unavailable(format!("no token within {limit:.0?}"))))
 }
 
+/// Requests a token once, and records in the login history whether the endpoint accepted the credentials. Fails
+/// without a request if that history forbids sending them again.
 async fn send_request(endpoint: &Endpoint, options: &Options) -> Result<Token, TokenError> {
     let request = request(endpoint).await?;
     let url = endpoint.url.to_string();

@@ -37,7 +37,9 @@ pub(super) async fn connect(server: &Address, target: &Address, tunnel: &Tunnel)
     Err(io::Error::new(error.kind(), format!("SOCKS5 proxy {server}: {reason}")))
 }
 
+/// Logs in to the proxy if it requires that, and asks it to connect to `target`.
 async fn negotiate(stream: &mut impl Duplex, target: &Address, tunnel: &Tunnel) -> io::Result<()> {
+    // The second byte is the number of offered login methods.
     let greeting: &[u8] = match tunnel.username {
         Some(_) => &[VERSION, 2, NO_LOGIN, PASSWORD_LOGIN],
         None => &[VERSION, 1, NO_LOGIN],
@@ -62,6 +64,7 @@ async fn negotiate(stream: &mut impl Duplex, target: &Address, tunnel: &Tunnel) 
     };
     stream.write_all(&[&[VERSION, CONNECT, 0][..], &host, &target.port.to_be_bytes()].concat()).await?;
 
+    // The reply has a version, a status (0 for success), a reserved byte and the type of the bound address.
     let bound_host_bytes = match read(stream).await? {
         [VERSION, 0, _, IPV4] => 4,
         [VERSION, 0, _, IPV6] => 16,
@@ -69,6 +72,7 @@ async fn negotiate(stream: &mut impl Duplex, target: &Address, tunnel: &Tunnel) 
         [VERSION, code @ 1..=255, _, _] => return Err(refusal(code)),
         _ => return Err(io::Error::other(NOT_SOCKS)),
     };
+    // The bound host and port are not needed, but they precede the data of the target.
     stream.read_exact(&mut vec![0; bound_host_bytes + size_of::<u16>()]).await?;
     Ok(())
 }

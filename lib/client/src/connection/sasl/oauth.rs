@@ -119,6 +119,8 @@ impl TokenSource {
         Ok(Self { from: Self::origin(options)?, extensions })
     }
 
+    /// Selects the source of tokens. The first that is configured wins: a fixed token, a command, Strimzi's options, an
+    /// endpoint or file, an unsecured token.
     fn origin(options: &OauthOptions) -> Result<From, PrepareError> {
         if let Some(token) = &options.token {
             return Ok(From::Fixed(token.clone()));

@@ -232,7 +232,7 @@ impl Library {
 
         let mut credentials = Handle { raw: null_mut(), release: gss.gss_release_cred };
         let out = &mut credentials.raw;
-        let mut seconds = 0;
+        let mut lifetime_seconds = 0;
         // SAFETY: all pointers refer to local values that outlive the call, or are null where the standard allows it.
         self.call(|minor| unsafe {
             match &self.stores {
@@ -244,11 +244,19 @@ impl Library {
                     INITIATE,
                     out,
                     null_mut(),
-                    &mut seconds,
+                    &mut lifetime_seconds,
                 ),
-                Some(Stores { gss_acquire_cred_from: acquire }) => {
-                    acquire(minor, wanted, 0, &mechanisms, INITIATE, &store, out, null_mut(), &mut seconds)
-                }
+                Some(Stores { gss_acquire_cred_from: acquire }) => acquire(
+                    minor,
+                    wanted,
+                    0,
+                    &mechanisms,
+                    INITIATE,
+                    &store,
+                    out,
+                    null_mut(),
+                    &mut lifetime_seconds,
+                ),
                 None => UNAVAILABLE,
             }
         })?;
@@ -260,7 +268,7 @@ impl Library {
                 minor,
                 credentials.raw,
                 &mut name.raw,
-                &mut seconds,
+                &mut lifetime_seconds,
                 null_mut(),
                 null_mut(),
             )
@@ -270,7 +278,7 @@ impl Library {
         let (_, text) =
             self.output(|minor, out| unsafe { (gss.gss_display_name)(minor, name.raw, out, null_mut()) })?;
         let principal = String::from_utf8_lossy(&text).into_owned();
-        Ok(Ticket { credentials, principal, lifetime: Duration::from_secs(seconds.into()) })
+        Ok(Ticket { credentials, principal, lifetime: Duration::from_secs(lifetime_seconds.into()) })
     }
 
     /// Returns the realm of a host according to `krb5.conf`. It is empty if the KDC has to find it.
@@ -390,7 +398,8 @@ impl Context {
         Ok(Self { library, raw: null_mut(), server, ticket, is_established: false })
     }
 
-    /// Returns the token that follows one of the server. The first call has no input, and may ask the KDC.
+    /// Returns the token that follows one of the server, and records whether the context is now established. The first
+    /// call has no input, and may ask the KDC.
     pub(super) fn step(&mut self, received: &[u8]) -> Result<Vec<u8>, Status> {
         let init = self.library.standard.gss_init_sec_context;
         let none = null_mut();

@@ -138,6 +138,8 @@ impl Kerberos {
         Ok(ticket)
     }
 
+    /// Starts the exchange with the service on `host`.
+    ///
     /// Tries the host name as it is, like Java, and then its canonical name, like librdkafka. If `krb5.conf` has no realm
     /// for the host, the library asks the realm of the client, while Java asks the default realm. Both are tried.
     fn start(
@@ -171,12 +173,15 @@ impl Kerberos {
                     ..
                 },
             ) if !is_principal => {
+                // A trailing `@` means that `krb5.conf` has no realm for the host.
                 if let Some(in_default_realm) = exact.strip_suffix('@') {
                     match attempt(ServerName::Principal(in_default_realm), in_default_realm) {
                         Err(error) if !error.is_temporary() => {}
                         outcome => return outcome,
                     }
                 }
+
+                // If this fails too, the error of the first attempt is reported.
                 let shown = format!("{service} on the canonical name of {host}");
                 attempt(ServerName::HostBased(&format!("{service}@{host}")), &shown).map_err(|_| error)
             }
