@@ -88,19 +88,20 @@ pub(crate) fn decode_ranges(
     }
 
     let mut batches = Vec::new();
-    let mut left = ranges;
+    let mut remaining = ranges;
     // The end of the previous batch serves as the start of the next, which the old record formats do not state.
     let mut next = Offset::ZERO;
     for batch in Batches::of_any_format(bytes) {
         let batch = batch.map_err(|error| failed(error.to_string()))?;
         let start = std::mem::replace(&mut next, batch.header.next_offset());
-        left = &left[left.partition_point(|(_, last)| *last < start)..];
-        let within = left.partition_point(|(first, _)| *first < next);
+        // Skip the ranges that end before this batch, and count those that start before its end.
+        remaining = &remaining[remaining.partition_point(|(_, last)| *last < start)..];
+        let overlapping_count = remaining.partition_point(|(first, _)| *first < next);
         if batch.header.attributes.is_control() {
             continue;
         }
 
-        batches.extend(left[..within].iter().map(|(first, last)| StoredBatch {
+        batches.extend(remaining[..overlapping_count].iter().map(|(first, last)| StoredBatch {
             topic_partition: partition.clone(),
             bytes: bytes.slice(batch.range()),
             is_verified: false,

@@ -240,7 +240,7 @@ impl Consumer {
                 }
             };
             tokio::select! {
-                Some(landed) = self.flights.join_next() => match landed {
+                Some(joined) = self.flights.join_next() => match joined {
                     Ok(RequestResult::Located(found)) => self.located(found),
                     Ok(RequestResult::Fetched { leader, partitions, outcome }) => {
                         self.fetched(leader, &partitions, outcome)?;
@@ -321,10 +321,13 @@ impl Consumer {
         }
     }
 
-    /// Sends a fetch to each leader without a pending one. Returns the time of the next attempt, if there is one.
+    /// Requests missing start offsets, and sends a fetch to each broker without a pending one. Gives up the partitions of
+    /// recreated topics. Returns the time of the next attempt or metadata update, or `None` if the caller must first
+    /// receive the stored records.
     fn send_fetches(&mut self) -> Option<Instant> {
         let now = Instant::now();
         let mut wake_at = self.locate(now);
+        // No timer is needed: there are events to return, and the next call plans again.
         if self.ready_bytes >= usize::try_from(self.options.max_bytes).unwrap_or(0) {
             return None;
         }
@@ -332,9 +335,10 @@ impl Consumer {
         self.may_fetch = false;
         self.lose_recreated_topics();
 
-        let mut by_leader: BTreeMap<NodeId, Vec<fetch::FetchRange>> = BTreeMap::new();
+        let mut by_broker: BTreeMap<NodeId, Vec<fetch::FetchRange>> = BTreeMap::new();
         let mut open: Vec<(&TopicPartition, &PartitionReader)> =
             self.readings.iter().filter(|(_, reading)| !reading.is_done() && !reading.is_fetching).collect();
+        // A response has a size limit, so the partition that has waited longest comes first.
         open.sort_by_key(|(_, reading)| reading.served);
         for (topic_partition, reading) in open {
             if let Some(at) = reading.delay.retry_at.filter(|at| *at > now) {
@@ -348,8 +352,8 @@ impl Consumer {
                 continue;
             };
             let preferred = reading.preferred.filter(|(_, until)| *until > now).map(|(replica, _)| replica);
-            let leader = preferred.unwrap_or(leader);
-            if !self.busy.contains(&leader) {
+            let broker = preferred.unwrap_or(leader);
+            if !self.busy.contains(&broker) {
                 // Only another leader can have another log.
                 let last_epoch = reading.last_epoch.filter(|last| preferred.is_none() && Some(*last) < epoch);
                 let wanted = fetch::FetchRange {
@@ -358,12 +362,12 @@ impl Consumer {
                     epoch,
                     last_epoch,
                 };
-                by_leader.entry(leader).or_default().push(wanted);
+                by_broker.entry(broker).or_default().push(wanted);
             }
         }
 
-        for (leader, wanted) in by_leader {
-            self.spawn_fetch(leader, wanted);
+        for (broker, wanted) in by_broker {
+            self.spawn_fetch(broker, wanted);
         }
 
         let stale_at = *self.stale_at.get_or_insert(now + METADATA_MAX_AGE);
@@ -388,8 +392,9 @@ impl Consumer {
         });
     }
 
-    /// Updates the leaders of the partitions. Gives up partitions that no longer exist. Fails if the login fails while a
-    /// partition waits for its leader.
+    /// Updates the leaders of the partitions if that is due, and reports watched topics that have grown. Gives up
+    /// partitions that no longer exist, and postpones others without a leader. Fails if the login fails while a partition
+    /// waits for its leader.
     async fn refresh(&mut self) -> Result<(), Error> {
         if self.stale_at.is_none_or(|at| at > Instant::now()) {
             return Ok(());
@@ -418,13 +423,13 @@ impl Consumer {
             }
         }
 
-        let is_led = |topic_partition: &TopicPartition| {
+        let has_leader = |topic_partition: &TopicPartition| {
             self.client.view().leader(&topic_partition.topic, topic_partition.partition).is_some()
         };
         let open = self.readings.iter().filter(|(_, reading)| !reading.is_done());
         let leaderless: Vec<TopicPartition> = open
             .map(|(topic_partition, _)| topic_partition)
-            .filter(|topic_partition| !is_led(topic_partition))
+            .filter(|topic_partition| !has_leader(topic_partition))
             .cloned()
             .collect();
         for topic_partition in leaderless {

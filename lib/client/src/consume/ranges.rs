@@ -178,13 +178,13 @@ impl Client {
             |found: &FoundOffsets, plan: &ReadPlan| found.get(&plan.topic_partition)?.as_ref().ok()?.offset;
 
         // A retry can change the order of the lookups. Records that arrive in between must not look like an open transaction.
-        let is_held = |plan: &&ReadPlan| {
+        let ends_before_high_watermark = |plan: &&ReadPlan| {
             offset(&ends, plan).is_some_and(|end| Some(end) < offset(&high_watermarks, plan))
         };
-        let held = plans.iter().filter(is_held).collect();
-        ends.extend(look_up(Lookup::End, held).await);
+        let to_recheck = plans.iter().filter(ends_before_high_watermark).collect();
+        ends.extend(look_up(Lookup::End, to_recheck).await);
 
-        // The times come after the ends: if no record is that recent, none before the end may be.
+        // Times are looked up after the ends. If a lookup finds no record that recent, there is then none before the end.
         let is_available = |plan: &&ReadPlan| ends.get(&plan.topic_partition).is_some_and(Result::is_ok);
         let available: Vec<_> = plans.iter().filter(is_available).collect();
         let (at_start, at_stop) =
@@ -194,6 +194,7 @@ impl Client {
         let located = |plan: &ReadPlan| Ok(span(plan, answers.each_ref().map(|found| offset(found, plan))));
         let mut spans: BTreeMap<_, _> =
             plans.iter().map(|plan| (plan.topic_partition.clone(), located(plan))).collect();
+
         // A failed lookup replaces the range of its partition. The order is reversed so that the first error wins.
         let results = answers.into_iter().rev().flatten();
         spans.extend(results.filter_map(|(partition, found)| Some((partition, Err(found.err()?)))));

@@ -116,7 +116,8 @@ impl Consumer {
         }
     }
 
-    /// Stores the sound batches of a response. A damaged one ends the partition after them.
+    /// Queues the valid batches of a response for the caller, and advances the position of the partition. Gives up the
+    /// partition after them if a batch is damaged, or if none reaches the position.
     fn store_records(
         &mut self,
         topic_partition: &TopicPartition,
