@@ -122,6 +122,7 @@ pub(super) async fn produce(
     send(client, &connection, attempt).await.map_err(FailedAttempt::of_request)
 }
 
+/// Sends one Produce request and returns the results of its partitions. With `acks=0`, there are none.
 async fn send(
     client: &Client,
     connection: &Connection,
@@ -137,6 +138,7 @@ async fn send(
         let id = |topic: &Arc<str>| Some((Arc::clone(topic), view.topic(topic)?.id?));
         batches.iter().filter_map(|(key, _)| id(&key.topic)).collect()
     };
+    // If the id of a topic is unknown, use the last version that identifies topics by name.
     if version >= BY_ID && batches.iter().any(|(key, _)| !ids.contains_key(&key.topic)) {
         version = BY_ID - 1;
     }
@@ -150,6 +152,7 @@ async fn send(
         Some(id) if version >= BY_ID => TopicRef::Id(*id),
         _ => TopicRef::Name(wire_text(topic)),
     };
+    // The response may contain only the ids.
     let names: BTreeMap<TopicRef, Arc<str>> =
         topics.keys().map(|topic| (reference(topic), Arc::clone(topic))).collect();
 

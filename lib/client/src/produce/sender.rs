@@ -136,7 +136,7 @@ pub(super) async fn run(
                 let now = Instant::now();
                 intake.drain(..).for_each(|command| sender.handle_command(command, now));
             }
-            Some(landed) = sender.flights.join_next() => match landed {
+            Some(joined) = sender.flights.join_next() => match joined {
                 Ok(completed) => sender.handle_result(completed),
                 // Tasks for requests do not panic and are not cancelled while the sender exists.
                 Err(error) => tracing::error!(%error, "a request of the producer was lost"),
@@ -193,6 +193,7 @@ impl Sender {
             return self.want_metadata(name, Duration::ZERO);
         };
 
+        // Successive records often have the same partition, so keeping its queue saves a lookup.
         let mut last: Option<(_, &mut PartitionQueue)> = None;
         for pending in records {
             let record = &pending.record;
@@ -227,12 +228,15 @@ impl Sender {
         self.next_expiry().into_iter().fold(wake_at, earlier)
     }
 
+    /// Sends the batches that are ready. Also starts the requests that they wait for: metadata, a producer id, and adding
+    /// partitions to the transaction. Returns the time of the next action.
     fn send_ready(&mut self, now: Instant) -> Option<Instant> {
         let mut wake_at = self.refresh_if_due(now);
         if self.partitions.values().all(PartitionQueue::is_idle) {
             return wake_at;
         }
 
+        // A producer id without epochs left is replaced, except in a transaction.
         if self.scope.is_none() && self.partitions.values().any(|queue| queue.has_exhausted(self.identity)) {
             self.identity = None;
         }
@@ -251,8 +255,10 @@ impl Sender {
                 wake_at = earlier(wake_at, ready_at);
                 continue;
             }
-            let is_added = self.scope.as_ref().is_none_or(|scope| scope.added().contains(key));
-            if !is_added || self.broken.is_some() || (needs_id && queue.head().is_none()) {
+            let waits_for_transaction = self.scope.as_ref().is_some_and(|scope| !scope.added().contains(key));
+            // Only a new batch needs the producer id.
+            let waits_for_id = needs_id && queue.head().is_none();
+            if waits_for_transaction || self.broken.is_some() || waits_for_id {
                 continue;
             }
 
@@ -278,6 +284,7 @@ impl Sender {
             self.send_requests(connection, keys, now);
         }
 
+        // The metadata is updated soon if a leader is missing, and otherwise periodically.
         if is_leaderless {
             self.refresh_at = earlier(self.refresh_at, now + self.client.options().retry_backoff);
         } else if self.refresh_at.is_none() && !self.is_refreshing {

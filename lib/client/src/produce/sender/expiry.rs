@@ -19,7 +19,7 @@ impl Sender {
         queued.chain(unassigned).min()
     }
 
-    /// Fails expired records that are not in a pending request.
+    /// Fails expired records that are not in a pending request. In a transaction, this fails the producer permanently.
     pub(super) fn expire(&mut self, now: Instant) {
         let limit = self.options.delivery_timeout;
         let mut last_error = None;
@@ -49,15 +49,17 @@ impl Sender {
             if queue.head().is_some() {
                 let error =
                     if queue.may_be_written() { Arc::new(timed_out()) } else { Arc::clone(&not_sent) };
-                queue.fail(last_error.insert(error));
+                queue.fail(&error);
+                last_error = Some(error);
             }
             queue.fail_expired(limit, now, &not_sent);
             last_error.get_or_insert(not_sent);
         }
 
+        // These records still wait for the metadata of their topic.
         for (name, topic) in &mut self.topics {
-            let is_over = |pending: &PendingRecord| pending.since + limit <= now;
-            let count = topic.unassigned.iter().take_while(|pending| is_over(pending)).count();
+            let is_expired = |pending: &PendingRecord| pending.since + limit <= now;
+            let count = topic.unassigned.iter().take_while(|pending| is_expired(pending)).count();
             for pending in topic.unassigned.drain(..count) {
                 let what = format!("find the leaders of topic \"{name}\"");
                 let source = Box::new(Error::broker(what.clone(), ErrorCode::REQUEST_TIMED_OUT, None));

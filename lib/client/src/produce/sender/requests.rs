@@ -39,11 +39,13 @@ impl Sender {
                 return;
             }
 
+            // The request may last until the delivery timeout has passed for the first batch of each partition.
             let mut until = now + FLIGHT_MIN;
             for (key, _) in &batches {
                 let queue = &self.partitions[key];
                 until =
                     queue.head().map_or(until, |head| until.max(head.since + self.options.delivery_timeout));
+                // A partition with more records also takes part in the next request.
                 if queue.ready_at(Duration::ZERO, self.options.batch_max_bytes, now).is_some() {
                     ready.push_back(key.clone());
                 }
@@ -66,6 +68,7 @@ impl Sender {
             });
         }
 
+        // The remaining partitions are ready, but the connection has no room for another request.
         for key in ready {
             if let Some(queue) = self.partitions.get_mut(&key).filter(|queue| !queue.is_in_flight()) {
                 queue.await_turn(now);
@@ -84,22 +87,24 @@ impl Sender {
         let mut batches = Vec::new();
         let mut bytes = header_bytes;
         while let Some(key) = ready.pop_front() {
-            let fields = FIELD_BYTES + key.topic.len();
+            let partition_overhead = FIELD_BYTES + key.topic.len();
             let rules = BatchRules {
                 codec: self.options.codec,
                 max_bytes: self.options.batch_max_bytes,
-                fitting_bytes: limit.unwrap_or(usize::MAX).saturating_sub(header_bytes + fields),
+                fitting_bytes: limit.unwrap_or(usize::MAX).saturating_sub(header_bytes + partition_overhead),
                 identity: self.identity,
                 wall_ms: i64::try_from(wall_ms).unwrap_or(i64::MAX),
                 is_transactional: self.scope.is_some(),
             };
             let Some(queue) = self.partitions.get_mut(&key) else { continue };
-            if self.options.idempotent && self.identity.is_none() && queue.head().is_none() {
+            let waits_for_id = self.options.idempotent && self.identity.is_none() && queue.head().is_none();
+            if waits_for_id {
                 continue;
             }
             let Some(size) = queue.prepare(&rules) else { continue };
 
             if size > rules.fitting_bytes {
+                // The oversized batch fails only after the earlier ones of its partition have their results.
                 if !queue.is_in_flight() {
                     let reason = format!(
                         "a record of {size} bytes does not fit into max.request.size={}",
@@ -114,12 +119,13 @@ impl Sender {
                     if self.scope.is_some() {
                         self.fail_permanently(&error);
                     }
+                    // The next records of the partition may fit.
                     ready.push_front(key);
                 }
                 continue;
             }
 
-            bytes += fields + size;
+            bytes += partition_overhead + size;
             if bytes > limit.unwrap_or(REQUEST_BYTES) && !batches.is_empty() {
                 ready.push_front(key);
                 break;

@@ -98,7 +98,8 @@ impl Sender {
         is_done
     }
 
-    /// Retries a batch or gives it up.
+    /// Retries a batch, splits it or gives it up. Giving up fails a transaction; outside of one, a lost sequence makes the
+    /// producer request a new id.
     fn refused(&mut self, key: &TopicPartition, failed: &FailedAttempt) {
         let Some(queue) = self.partitions.get_mut(key) else { return };
         let error = &failed.error;
@@ -107,6 +108,7 @@ impl Sender {
             return queue.fail(error);
         }
 
+        // The guards change the queue: `split` halves the batch, and `recover_sequence` prepares it for another attempt.
         let verdict = match error.code() {
             Some(ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE) if queue.split() => {
                 return;
@@ -144,6 +146,7 @@ impl Sender {
             return;
         };
 
+        // If the response names the current leader, the retry need not wait for a metadata update.
         let leader = failed.response.as_ref().map(|answer| answer.current_leader);
         let mut pause = retry::pause(self.client.options(), attempt, rand::random());
         match leader.and_then(|named| Some((named.leader?, named.epoch?))) {
