@@ -27,7 +27,8 @@ struct KnownCertificate {
 }
 
 impl CertificateReader {
-    /// Returns the certificate of each broker that expires first, and the errors of brokers without a known one.
+    /// Returns the certificate of each broker that expires first, and the errors of brokers without a known one. Caches the
+    /// certificates, and connects only to brokers without a current entry.
     pub(crate) async fn read(
         &self,
         client: &Client,

@@ -51,23 +51,27 @@ pub async fn group_positions(
         let leader = client.view().leader(&partition.topic, partition.partition);
         leader.is_some_and(|(leader, _)| silent.contains(&leader))
     };
-    let mut asked = BTreeMap::new();
+    let mut to_ask = BTreeMap::new();
+    // Partitions with a silent leader, or the error of the group.
     let mut skipped = BTreeMap::new();
     for (name, consumed) in consumed {
-        let unreachable = consumed.map(|consumed| {
-            let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
-                consumed.into_iter().partition(|(partition, _)| has_silent_leader(partition));
-            asked.insert(name.clone(), reachable);
-            unreachable
-        });
-        skipped.insert(name, unreachable);
+        match consumed {
+            Ok(consumed) => {
+                let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
+                    consumed.into_iter().partition(|(partition, _)| has_silent_leader(partition));
+                to_ask.insert(name.clone(), reachable);
+                skipped.insert(name, Ok(unreachable));
+            }
+            Err(error) => drop(skipped.insert(name, Err(error))),
+        }
     }
 
-    let mut answered = client.positions(asked, Bounds::OfUnread).await;
+    let mut answered = client.positions(to_ask, Bounds::OfUnread).await;
     let mut positions = |name: &str| -> Result<Positions, Error> {
         let skipped = skipped.remove(name).transpose()?.unwrap_or_default().into_iter();
-        let unknown = |(partition, committed)| (partition, Position { committed, ..Position::default() });
-        Ok(skipped.map(unknown).chain(answered.remove(name).unwrap_or_default()).collect())
+        let without_bounds =
+            |(partition, committed)| (partition, Position { committed, ..Position::default() });
+        Ok(skipped.map(without_bounds).chain(answered.remove(name).unwrap_or_default()).collect())
     };
     let with_positions = groups.into_iter().map(|(name, group)| {
         let group = group.map(|group| (group, positions(&name)));
@@ -92,7 +96,7 @@ pub(super) async fn offsets(
 }
 
 /// Reads the first unread record of partitions with lag, for its timestamp and to recognize transaction markers.
-/// Records that the observations already have are not read again.
+/// Stores the results in the observations. Records that they already have are not read again.
 pub async fn read_next_records(
     client: &Client,
     observations: &mut [&mut GroupObservation],
@@ -100,37 +104,44 @@ pub async fn read_next_records(
 ) {
     let mut wanted = wanted_records(observations);
     let positions = observations.iter().flat_map(|seen| &seen.positions);
-    let open_from: BTreeMap<TopicPartition, Offset> = positions
+    let open_transaction_starts: BTreeMap<TopicPartition, Offset> = positions
         .filter(|(_, position)| position.log.stable_end < position.log.end)
         .filter_map(|(partition, position)| Some((partition.clone(), position.log.stable_end?)))
         .collect();
 
-    let mut left = lookup.bytes;
-    let mut largest = None;
+    let mut bytes_left = lookup.bytes;
+    let mut largest_bytes = None;
     for _ in 0..lookup.rounds {
-        if wanted.is_empty() || left == 0 {
+        if wanted.is_empty() || bytes_left == 0 {
             break;
         }
-        let count = (left / largest.unwrap_or(FIRST_RECORD_BYTES).max(1)).max(1);
+
+        // A round reads one offset per partition, for as many partitions as the remaining bytes probably allow.
+        let partitions_max = (bytes_left / largest_bytes.unwrap_or(FIRST_RECORD_BYTES).max(1)).max(1);
         let mut round: BTreeMap<TopicPartition, Offset> = BTreeMap::new();
         for record in &wanted {
-            if round.len() < count {
+            if round.len() < partitions_max {
                 round.entry(record.partition.clone()).or_insert(record.offset);
             }
         }
-        let found = first_records(client, &round, &open_from).await;
+
+        let found = first_records(client, &round, &open_transaction_starts).await;
         let sizes = found.values().filter_map(|found| Some(found.as_ref().ok()?.as_ref()?.fetched_bytes));
-        left = left.saturating_sub(sizes.clone().sum());
-        largest = largest.max(sizes.max());
+        bytes_left = bytes_left.saturating_sub(sizes.clone().sum());
+        largest_bytes = largest_bytes.max(sizes.max());
+
+        // One record serves all groups that are at its offset.
         for record in wanted.extract_if(.., |record| round.get(&record.partition) == Some(&record.offset)) {
             let seen = &mut *observations[record.observation];
             let result = found.get(&record.partition);
+            // A denial matters only if the verdict depends on the record.
             if record.may_be_markers {
                 client.note_denials("timestamps of records", result);
             }
+            let is_denial = |error: &Error| error.required_right().is_some();
             let next = match result {
                 Some(Ok(next)) => next.map_or(NextRecord::Missing, NextRecord::Found),
-                Some(Err(error)) if error.required_right().is_some() => {
+                Some(Err(error)) if is_denial(error) => {
                     NextRecord::Denied { at_ms: seen.at_ms, reason: error.to_string() }
                 }
                 _ => continue,
@@ -173,19 +184,24 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
     };
 
     let blocked = |case: &GroupEvidence| -> Vec<TopicPartition> {
-        let is_held = |partition: &&TopicPartition| !case.is_provisional && stays_blocked(case, partition);
-        case.second.positions.keys().filter(is_held).cloned().collect()
+        let is_blocked = |partition: &&TopicPartition| !case.is_provisional && stays_blocked(case, partition);
+        case.second.positions.keys().filter(is_blocked).cloned().collect()
     };
-    let held: BTreeSet<TopicPartition> = cases.iter().flat_map(blocked).collect();
-    let mut open = BTreeMap::new();
-    for (partition, producers) in client.describe_producers(&held, None).await {
+    let all_blocked: BTreeSet<TopicPartition> = cases.iter().flat_map(blocked).collect();
+    let mut open_transactions = BTreeMap::new();
+    for (partition, producers) in client.describe_producers(&all_blocked, None).await {
         let mut producers = producers.unwrap_or_default();
         producers.retain(|producer| producer.transaction_start.is_some());
-        open.insert(partition, producers);
+        open_transactions.insert(partition, producers);
     }
 
-    let (retention_ms, quotas, transactional_ids) =
-        tokio::join!(retention_ms(client, cases), quotas(client, cases), transactional_ids(client, &open));
+    let (retention_ms, quotas, transactional_ids) = tokio::join!(
+        retention_ms(client, cases),
+        quotas(client, cases),
+        transactional_ids(client, &open_transactions)
+    );
+
+    // The facts were requested once for all groups. Each group gets those that concern it.
     for case in cases {
         let old_topics = topics_with_old_records(case).into_iter();
         case.retention_ms =
@@ -200,7 +216,7 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
             .collect();
         case.open = blocked(case)
             .into_iter()
-            .filter_map(|partition| Some((partition.clone(), open.get(&partition)?.clone())))
+            .filter_map(|partition| Some((partition.clone(), open_transactions.get(&partition)?.clone())))
             .collect();
         if !case.open.is_empty() {
             case.transactional_ids.clone_from(&transactional_ids);
@@ -314,10 +330,12 @@ fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
             let is_stalled = times.committed.at_ms < seen.at_ms;
             let may_be_markers = is_stalled && position.lag() <= Some(MARKERS_MAX);
             let record = WantedRecord { observation, partition: partition.clone(), offset, may_be_markers };
-            let is_estimated = times.unread.is_some_and(|unread| unread.is_exact);
-            (is_stalled || !is_estimated).then_some((is_stalled, record))
+            // Unless the partition is stalled, the record would only tell the age of the lag.
+            let is_age_known = times.unread.is_some_and(|unread| unread.is_exact);
+            (is_stalled || !is_age_known).then_some((is_stalled, record))
         });
 
+        // A partition with neither a member nor a committed offset counts as stalled.
         let orphaned = seen.orphaned().into_iter().filter_map(|(partition, offset)| {
             let record =
                 WantedRecord { observation, partition: partition.clone(), offset, may_be_markers: false };
@@ -326,6 +344,7 @@ fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
         wanted.extend(unread.chain(orphaned).enumerate());
     }
 
+    // `turn` is the rank of a record within its group.
     wanted.sort_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
     wanted.into_iter().map(|(_, (_, record))| record).collect()
 }

@@ -74,6 +74,8 @@ async fn read_tail(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> 
     Some(events_in(&batches, topics, Timestamp::now().as_millisecond()))
 }
 
+/// Collects the recent controller changes, broker events and unclean elections from batches of the metadata log. Skips
+/// what cannot be decoded.
 fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> History {
     let age_of = |timestamp_ms: i64| Duration::from_millis(u64::try_from(now_ms - timestamp_ms).unwrap_or(0));
     let mut history = History::default();
@@ -82,6 +84,7 @@ fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> History {
     // The last batch may be incomplete.
     for batch in Batches::new(batches).map_while(Result::ok) {
         let header = &batch.header;
+        // Each new leader epoch of the metadata log counts as a change of the active controller.
         let is_new_epoch = epoch
             .replace(header.partition_leader_epoch)
             .is_some_and(|old| old != header.partition_leader_epoch);
@@ -110,6 +113,7 @@ fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> History {
         }
     }
 
+    // The newest election comes first.
     history.unclean_elections.reverse();
     history
 }

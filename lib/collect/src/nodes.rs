@@ -83,7 +83,15 @@ impl NodeRequest {
     pub async fn send(&self, client: &Client) -> (NodeFacts, Vec<(Data, String, Error)>) {
         let brokers: Vec<_> = self.configs_of.iter().copied().map(ConfigTarget::Broker).collect();
         let keys = if self.reads_all_configs { None } else { Some(CAUSE_KEYS) };
-        let (processes, voters, quorums, misrouted, dirs, (settings, unread), (certificates, unshown)) = tokio::join!(
+        let (
+            processes,
+            voters,
+            quorums,
+            misrouted,
+            dirs,
+            (settings, config_errors),
+            (certificates, certificate_errors),
+        ) = tokio::join!(
             self.processes(client),
             self.voters(client),
             self.quorum_views(client),
@@ -102,8 +110,8 @@ impl NodeRequest {
         self.add_throttled_replicas(client, &mut facts).await;
 
         let mut errors: Vec<_> =
-            unread.into_iter().map(|(target, error)| (Data::BrokerConfigs, target, error)).collect();
-        for (broker, error) in unshown {
+            config_errors.into_iter().map(|(target, error)| (Data::BrokerConfigs, target, error)).collect();
+        for (broker, error) in certificate_errors {
             errors.push((Data::Certificates, format!("certificate of broker {broker}"), error));
         }
         for (broker, dirs) in dirs {
@@ -113,6 +121,7 @@ impl NodeRequest {
             }
         }
 
+        // Data that the cluster does not offer is listed as such, and does not count as an error.
         if !client.options().controllers
             && let Ok(Ok(versions)) = timeout(NODE_WAIT, client.node_versions(Route::Any)).await
         {
@@ -226,11 +235,13 @@ async fn quorum_view(client: Client, address: Address) -> Option<QuorumView> {
 pub async fn probe_voters(client: &Client) -> Vec<VoterProbe> {
     let wait = client.patience(NODE_WAIT);
     let listed: Vec<_> = client.view().brokers().map(|node| (node.id, node.address.clone())).collect();
+    // A client that is connected to controllers has them in its metadata.
     if client.options().controllers {
         return knock_all(client, listed.into_iter().map(|(id, address)| (Some(id), address)).collect())
             .await;
     }
 
+    // The configs of brokers name the voters. The first answer that has any is used.
     let mut asked = JoinSet::from_iter(listed.into_iter().map(|(id, _)| {
         let client = client.clone();
         timeout(wait, async move {
@@ -241,6 +252,7 @@ pub async fn probe_voters(client: &Client) -> Vec<VoterProbe> {
     while configured.is_empty()
         && let Some(answer) = asked.join_next().await
     {
+        // A broker that fails or is too slow has no values.
         let values = answer.into_iter().flatten().flat_map(BTreeMap::into_values).next().unwrap_or_default();
         let list = VOTER_KEYS.iter().find_map(|key| values.get(*key).filter(|list| !list.is_empty()));
         configured.extend(list.into_iter().flat_map(|list| list.split(',')).filter_map(parse_voter));
@@ -343,7 +355,8 @@ pub async fn configs(
                 let settings = entries.into_iter().filter_map(|entry| {
                     Some((entry.name, Setting { value: entry.value?, is_own: is_own(entry.source) }))
                 });
-                known.insert(target.resource().1, settings.collect());
+                let (_, name) = target.resource();
+                known.insert(name, settings.collect());
             }
             Err(error) => errors.push((format!("configs of {target}"), error)),
         }

@@ -94,7 +94,7 @@ fn under_replicated(topic: &Topic, added: &AddedReplicas) -> usize {
 async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedReplicas) -> Option<String> {
     let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
     let names = topic.map(|name| [name]);
-    let mut known = Vec::new();
+    let mut partition_counts = Vec::new();
     for id in brokers {
         let wanted = names.as_ref().map_or(Topics::All, |names| Topics::Named(names));
         let wait = client.options().lengthened(NODE_WAIT);
@@ -107,20 +107,20 @@ async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedR
 
         let topics: Vec<Topic> = answer.topics.into_iter().filter_map(Topic::of).collect();
         match topics.iter().map(|topic| under_replicated(topic, added)).sum::<usize>() {
-            0 => known.push((id, topics.iter().map(|topic| topic.partitions.len()).sum())),
+            0 => partition_counts.push((id, topics.iter().map(|topic| topic.partitions.len()).sum())),
             behind => return Some(format!("broker {id} reports {behind} under-replicated partitions")),
         }
     }
 
-    let knows_nothing = topic.is_none() && known.iter().all(|(_, partitions)| *partitions == 0);
+    let knows_nothing = topic.is_none() && partition_counts.iter().all(|(_, count)| *count == 0);
     if knows_nothing && client.profile().await.store == MetadataStore::ZooKeeper {
         // A new controller sends the list of brokers before the partitions. Only the disks show that there are some.
-        let brokers: Vec<NodeId> = known.iter().map(|(id, _)| *id).collect();
+        let brokers: Vec<NodeId> = partition_counts.iter().map(|(id, _)| *id).collect();
         if let Some(id) = broker_with_replicas(&client.describe_log_dirs(&brokers, None).await) {
             return Some(format!("broker {id} stores replicas, but knows no partitions yet"));
         }
     }
-    behind_on_metadata(&known)
+    behind_on_metadata(&partition_counts)
 }
 
 fn broker_with_replicas(log_dirs: &LogDirs) -> Option<NodeId> {

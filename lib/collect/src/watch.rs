@@ -77,20 +77,23 @@ impl<'a> GroupSurvey<'a> {
         let mut suspects = Vec::new();
         for names in names.chunks(BATCH) {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
-            let lookups = lookups_at(seen.iter(), recent_ms);
-            let latest = lookups_at(seen.iter().filter(|seen| seen.group.members.is_empty()), |seen| {
-                seen.at_ms - JUST_WRITTEN_MS
-            });
+
+            // The first offsets since two points in time show how old the unread records are.
+            let just_written_ms = |seen: &GroupObservation| seen.at_ms - JUST_WRITTEN_MS;
+            let recent_lookups = lookups_at(seen.iter(), recent_ms);
+            let just_written_lookups =
+                lookups_at(seen.iter().filter(|seen| seen.group.members.is_empty()), just_written_ms);
             let mut stopped: Vec<_> = seen.iter_mut().filter(|seen| seen.group.members.is_empty()).collect();
-            let (recent, latest, ()) = tokio::join!(
-                self.first_offsets(&lookups),
-                self.first_offsets(&latest),
+            let (recent, just_written, ()) = tokio::join!(
+                self.first_offsets(&recent_lookups),
+                self.first_offsets(&just_written_lookups),
                 read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS })
             );
 
+            // Suspects are watched after the last batch. The other groups are judged from this one observation.
             suspects.extend(seen.extract_if(.., |seen| {
                 let first_offsets = if is_new_backlog(seen) {
-                    &latest[&(seen.at_ms - JUST_WRITTEN_MS)]
+                    &just_written[&just_written_ms(seen)]
                 } else {
                     &recent[&recent_ms(seen)]
                 };
@@ -128,6 +131,8 @@ impl<'a> GroupSurvey<'a> {
         found
     }
 
+    /// Observes groups again at intervals of `between`, each until it has a verdict. Returns their evidence with the first
+    /// unread records and the facts that explain it.
     async fn watch(
         &mut self,
         first: Vec<GroupObservation>,
@@ -140,14 +145,15 @@ impl<'a> GroupSurvey<'a> {
 
         let mut done = Vec::new();
         for interval in 0..=INTERVALS_MAX {
-            let (open, closed): (Vec<_>, Vec<_>) =
+            let (undecided, decided): (Vec<_>, Vec<_>) =
                 cases.into_iter().partition(|(_, case)| needs_more(case, interval));
-            done.extend(closed.into_iter().map(|(_, case)| case));
-            cases = open.into_iter().collect();
+            done.extend(decided.into_iter().map(|(_, case)| case));
+            cases = undecided.into_iter().collect();
             if cases.is_empty() {
                 break;
             }
 
+            // Each observation moves back by one place. Before the first interval, both are the same one.
             for case in cases.values_mut() {
                 let previous = std::mem::replace(&mut case.first, case.second.clone());
                 case.earlier = (interval > 0).then_some(previous);
