@@ -66,7 +66,8 @@ impl Watch {
 }
 
 impl Connect {
-    /// Waits until each connector has its state or has failed. Also returns its last summary, unless it was never listed.
+    /// Waits until each connector has its state or has failed. Those without a result at the time limit are
+    /// [`Arrival::Late`]. Also returns the last summary of each, unless it was never listed.
     pub async fn wait_for(
         &self,
         goals: &BTreeMap<String, TargetState>,
@@ -79,22 +80,25 @@ impl Connect {
             goals.keys().map(|name| (name.clone(), (Arrival::Late, None))).collect();
 
         while !watches.is_empty() {
+            // A single connector is requested by name, instead of listing all.
             let summaries = match watches.first_key_value() {
                 Some((name, _)) if watches.len() == 1 => {
                     Vec::from_iter(self.find(name).await?.map(|found| found.summary()))
                 }
                 _ => self.list().await?,
             };
-            let is_last = limit.left() <= POLL_INTERVAL;
+            let is_last_poll = limit.left() <= POLL_INTERVAL;
 
             for summary in summaries {
                 let watch = watches.get_mut(summary.name.as_str());
-                if let Some(arrival) = watch.and_then(|watch| watch.see(&summary, Instant::now(), is_last)) {
+                if let Some(arrival) =
+                    watch.and_then(|watch| watch.see(&summary, Instant::now(), is_last_poll))
+                {
                     watches.remove(summary.name.as_str());
                     results.insert(summary.name.clone(), (arrival, Some(summary)));
                 }
             }
-            if is_last || watches.is_empty() {
+            if is_last_poll || watches.is_empty() {
                 break;
             }
             sleep(POLL_INTERVAL).await;
