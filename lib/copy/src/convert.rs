@@ -60,6 +60,9 @@ pub(crate) struct Converter {
 
 impl Converter {
     /// Returns the selected records of the batches whose offsets are in the range. The batches cover all of it.
+    ///
+    /// Replaces schema ids, and searches for stray ones. Except in a comparison, also registers missing schemas and
+    /// adds missed tombstones at offsets without a record.
     pub async fn convert(
         &mut self,
         partition: &TopicPartition,
@@ -69,19 +72,21 @@ impl Converter {
         let is_comparing = self.purpose == Purpose::Compare;
         let mut packer = Packer::with_codec(if is_comparing { Some(Codec::None) } else { self.codec });
         self.stray_ids.iter_mut().for_each(|ids| ids.examine(partition, batches, is_comparing));
-        let examines = self.filter.is_some() || self.schemas.is_some() || self.only.contains_key(partition);
+        let must_examine_records =
+            self.filter.is_some() || self.schemas.is_some() || self.only.contains_key(partition);
         let adds_tombstones =
             !is_comparing && self.missed_tombstones.get(partition).is_some_and(|missed| missed.count() > 0);
-        let mut first_free = range.start;
+        let mut first_free_offset = range.start;
 
         for batch in batches {
-            let unchanged = batch.unchanged().filter(|(whole, runs)| {
+            // The batch can be copied whole, unless one of its records turns out to be dropped or changed.
+            let reusable = batch.unchanged().filter(|(whole, runs)| {
                 !adds_tombstones
                     && range.contains(&runs[0].0)
                     && end_of(runs) <= range.end
                     && self.keeps(whole, batches.len() == 1)
             });
-            if !examines && let Some((whole, runs)) = unchanged {
+            if !must_examine_records && let Some((whole, runs)) = reusable {
                 packer.push_batch(&whole, runs);
                 continue;
             }
@@ -95,7 +100,8 @@ impl Converter {
                 schemas.find_numbers(partition, &open).await?;
             }
 
-            let mut kept = Vec::new();
+            // The records of a reusable batch are held back until it is known whether it must be rebuilt.
+            let mut held_back = Vec::new();
             let mut is_changed = false;
             for record in batch.records(&open) {
                 let record = record?;
@@ -111,23 +117,23 @@ impl Converter {
                 };
                 is_changed |= ids.key.is_some() || ids.value.is_some();
                 if adds_tombstones {
-                    self.add_tombstones(partition, first_free..record.offset.0, &mut packer);
-                    first_free = record.offset.0 + 1;
+                    self.add_tombstones(partition, first_free_offset..record.offset.0, &mut packer);
+                    first_free_offset = record.offset.0 + 1;
                 }
-                match unchanged {
-                    Some(_) => kept.push((record, ids)),
+                match reusable {
+                    Some(_) => held_back.push((record, ids)),
                     None => packer.push(&record, ids),
                 }
             }
 
-            match unchanged {
+            match reusable {
                 Some((whole, runs)) if !is_changed => packer.push_batch(&whole, runs),
-                _ => kept.iter().for_each(|(record, ids)| packer.push(record, *ids)),
+                _ => held_back.iter().for_each(|(record, ids)| packer.push(record, *ids)),
             }
         }
 
         if adds_tombstones {
-            self.add_tombstones(partition, first_free..range.end, &mut packer);
+            self.add_tombstones(partition, first_free_offset..range.end, &mut packer);
         }
         Ok(packer.finish())
     }

@@ -115,6 +115,7 @@ impl<'a> Reader<'a> {
         Some(step)
     }
 
+    /// Reads one event of the cluster or one piece of the archive, and queues the resulting steps.
     async fn read(&mut self) -> Result<(), OpsError> {
         let ended = || OpsError::failed("the source ends before the offsets that it had at the start");
         let event = match &mut self.input {
@@ -139,6 +140,7 @@ impl<'a> Reader<'a> {
             }
             ReadEvent::Notice { topic_partition, notice: ReadNotice::Deleted(deleted) } => {
                 self.report(ReadStep::Gap(topic_partition.clone(), deleted.start.0..deleted.end.0));
+                // An empty piece moves the partition past the deleted offsets.
                 self.convert(topic_partition, Vec::new(), deleted.end.0).await;
             }
             ReadEvent::Notice { topic_partition, notice: ReadNotice::Truncated(lost) } => {
@@ -154,6 +156,8 @@ impl<'a> Reader<'a> {
         self.report(ReadStep::Failed(partition, failure));
     }
 
+    /// Advances a partition to the offset `next`, converts the batches up to there, and queues them as pieces with the time
+    /// that each takes at the rate limit. Fails the partition after an error.
     async fn convert(&mut self, partition: TopicPartition, batches: Vec<SourceBatch>, next: i64) {
         let Some(range) = self.ranges.get(&partition).filter(|range| next > range.start).cloned() else {
             return;
@@ -167,16 +171,16 @@ impl<'a> Reader<'a> {
 
         // The limit protects the source, so it also counts the records that are not selected.
         let size = |batch: &SourceBatch| batch.stored.size();
-        let offsets = usize::try_from(next - range.start).unwrap_or(0);
-        let count =
-            batches.iter().map(|batch| batch.stored.count().unwrap_or(offsets)).sum::<usize>().min(offsets);
-        let seconds =
-            self.limit.as_ref().map(|(rate, _)| rate.seconds(count, batches.iter().map(size).sum()));
+        let offset_count = usize::try_from(next - range.start).unwrap_or(0);
+        let records_in = |batch: &SourceBatch| batch.stored.count().unwrap_or(offset_count);
+        let record_count = batches.iter().map(records_in).sum::<usize>().min(offset_count);
+        let seconds_at_rate =
+            self.limit.as_ref().map(|(rate, _)| rate.seconds(record_count, batches.iter().map(size).sum()));
 
         let converted =
             self.converter.convert(&partition, &(range.start..next), &batches).await.and_then(|batches| {
                 let piece = Piece { partition: partition.clone(), batches, next };
-                Ok(paced(piece, seconds.unwrap_or(0.0))?)
+                Ok(paced(piece, seconds_at_rate.unwrap_or(0.0))?)
             });
         match converted {
             Ok(pieces) => {

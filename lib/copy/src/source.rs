@@ -61,6 +61,8 @@ pub struct Source {
 }
 
 impl Source {
+    /// Creates a source, and moves the filter of the selection to its converter. The filter uses `schemas` to decode
+    /// records even if they are not copied.
     fn new(
         origin: Origin,
         contents: Contents,
@@ -105,7 +107,8 @@ impl Source {
         self.failures.push(failure);
     }
 
-    /// Looks up the offsets, configs and groups of topics in a cluster.
+    /// Looks up the offsets, configs and groups of topics in a cluster. Topics that may not be read become failures. Warns
+    /// about groups with members.
     pub async fn of_cluster(
         (client, registry): (&Client, Option<Registry>),
         mut topics: Vec<Topic>,
@@ -137,6 +140,7 @@ impl Source {
         }
 
         source.read_topics(client, &topics).await?;
+        // Groups are read before the ends of the partitions, so that the records cover their offsets.
         let active = source.read_groups(client).await?;
         source.read_offsets(client, observer).await?;
         source.read_leader_epochs(client).await;
@@ -178,7 +182,8 @@ impl Source {
         Ok(())
     }
 
-    /// Reads the committed offsets, and returns the groups that have members.
+    /// Adds the committed offsets of the selected groups to the contents, and notes those that cannot be read as failures.
+    /// Returns the groups that have members.
     async fn read_groups(&mut self, client: &Client) -> Result<Vec<String>, OpsError> {
         let choice = &self.selection.groups;
         let mut types: BTreeMap<String, GroupType> = match choice {
@@ -187,14 +192,15 @@ impl Source {
             GroupChoice::All => BTreeMap::new(),
         };
 
-        let (mut listed, unasked) = client.list_groups().await?;
+        let (mut listed, broker_errors) = client.list_groups().await?;
+        // An incomplete listing is a failure only if the copy depends on it to find the groups.
         if *choice == GroupChoice::All {
             let hint = "name the groups with --group, or leave them out with --no-groups";
             let hidden = client.hidden(Listing::Groups).await;
             let hidden = hidden.map(|hidden| hidden_failure(&hidden).hint(hint));
-            let unasked =
-                unasked.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error));
-            for failure in hidden.into_iter().chain(unasked) {
+            let broker_failures =
+                broker_errors.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error));
+            for failure in hidden.into_iter().chain(broker_failures) {
                 self.fail(Affected::Groups, failure);
             }
         } else {

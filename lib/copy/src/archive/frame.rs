@@ -231,8 +231,9 @@ impl<R: BufRead + Seek> FrameReader<R> {
         let mut fields = &header[..];
         let kind = fields.get_u8();
         let length = fields.get_u32() as usize;
-        let checksum = fields.get_u32();
+        let payload_checksum = fields.get_u32();
         let damaged = |reason: &str| FrameError::Damaged(reason.to_owned());
+        // The last four bytes of the header are the checksum of the bytes before them.
         if fields.get_u32() != header_checksum(self.position, &header[..HEADER_BYTES - 4]) {
             return Err(damaged("the checksum of a header does not match"));
         }
@@ -244,7 +245,7 @@ impl<R: BufRead + Seek> FrameReader<R> {
         if payload.len() < length {
             return Err(FrameError::Cut);
         }
-        if crc32c::crc32c(&payload) != checksum {
+        if crc32c::crc32c(&payload) != payload_checksum {
             return Err(damaged("the checksum of a frame does not match"));
         }
 

@@ -107,7 +107,8 @@ impl Archive {
         }
     }
 
-    /// Reads the frames before a position, or up to a cut.
+    /// Checks the frames before a position, or up to a cut, and adds up their contents. A damaged frame is an error, unless
+    /// the archive is salvaged: it then becomes a hole. Also notes the partitions that end before their planned offset.
     pub(crate) async fn scan(mut self, until: u64, observer: &mut dyn Observer) -> Result<Self, OpsError> {
         let mut frames = self.records()?.frames;
         while self.length < until {
@@ -122,13 +123,16 @@ impl Archive {
 
             match added {
                 Ok(()) => {}
+                // A file system may leave zeros after a crash, which count as a cut.
                 Err(FrameError::Damaged(_)) if frames.has_only_zeros_from(start) => break,
                 Err(FrameError::Damaged(_)) if self.is_salvaged => {
                     frames
                         .skip_damage(self.length)
                         .map_err(|error| unreadable(&self.name, start, FrameError::Io(error)))?;
-                    let last = self.holes.last_key_value().filter(|(_, end)| **end == self.length);
-                    self.holes.insert(last.map_or(self.length, |(start, _)| *start), frames.position);
+                    // Damage directly after a hole extends that hole.
+                    let adjacent = self.holes.last_key_value().filter(|(_, end)| **end == self.length);
+                    let hole_start = adjacent.map_or(self.length, |(start, _)| *start);
+                    self.holes.insert(hole_start, frames.position);
                 }
                 Err(error) => return Err(unreadable(&self.name, start, error)),
             }

@@ -88,6 +88,7 @@ impl Archive {
     pub(super) fn add(&mut self, frame: Frame, end: u64) -> Result<(), &'static str> {
         let history = &mut self.history;
         match frame {
+            // Contents without topics only report gaps. Those with topics start a run.
             Frame::Contents(contents) if contents.topics.is_empty() => {
                 for (topic, index, offsets) in contents.gaps {
                     let partition = partition_of(&topic, index);
@@ -210,6 +211,7 @@ impl Archive {
         self.contents.cluster_id = cluster_id;
         self.contents.selection = selection;
 
+        // In the partitions of this run, its committed offsets replace the earlier ones.
         for group in self.contents.groups.values_mut() {
             let is_renewed = |name: &String, index: &i32| {
                 topics.get(name).is_some_and(|topic| topic.offsets.contains_key(index))
@@ -223,6 +225,7 @@ impl Archive {
         }
 
         for (name, mut topic) in topics {
+            // A new partition starts with an empty range, and a known one keeps its earlier range.
             topic.offsets.values_mut().for_each(|range| range.end = range.start);
             if let Some(earlier) = self.contents.topics.remove(&name) {
                 topic.hidden_offsets.extend(

@@ -18,7 +18,7 @@ use crate::source::Source;
 use crate::tally::Tally;
 use crate::tombstones::{UndeletedValues, read_missed};
 
-/// Locks and checks an archive that a copy continues.
+/// Locks and checks an archive that a copy continues. Refuses one of another cluster or with another selection.
 pub(super) async fn open(
     path: &Path,
     source: &Source,
@@ -37,12 +37,14 @@ pub(super) async fn open(
         })?;
 
     let stored = &archive.contents;
-    let difference = if stored.topics.is_empty() {
+    let is_same_cluster = stored.cluster_id == source.contents.cluster_id;
+    let is_same_selection = stored.selection == source.contents.selection;
+    if stored.topics.is_empty() || (is_same_cluster && is_same_selection) {
         return Ok(archive);
-    } else if stored.cluster_id != source.contents.cluster_id {
+    }
+
+    let difference = if !is_same_cluster {
         "it has the topics of another cluster".to_owned()
-    } else if stored.selection == source.contents.selection {
-        return Ok(archive);
     } else if stored.selection.is_empty() {
         "it was written without --offset, --tail and --where".to_owned()
     } else {
@@ -112,6 +114,8 @@ impl ArchiveCopy {
         }
     }
 
+    /// Finds keys of the archive whose tombstones compaction has removed from the source since the earlier run. Gives
+    /// tombstones for them to the converter, which adds them to the copy, and warns about them.
     async fn find_missed_tombstones(
         &mut self,
         earlier: &Archive,

@@ -39,7 +39,8 @@ pub struct ArchiveCopy {
 }
 
 impl ArchiveCopy {
-    /// Plans the copy into a file, or into a stream if there is no path. Changes nothing.
+    /// Plans the copy into a file, or into a stream if there is no path. A file with content is locked, checked and
+    /// continued. Changes nothing.
     pub async fn plan(
         mut source: Source,
         path: Option<&Path>,
@@ -124,6 +125,7 @@ impl ArchiveCopy {
         self.update_differences(observer).await
     }
 
+    /// Writes one run after the earlier ones: its contents, the schemas and records, and an end mark.
     async fn write(&mut self, output: &mut dyn Write, observer: &mut dyn Observer) -> io::Result<()> {
         let position = self.earlier.as_ref().map_or(0, |earlier| earlier.length);
         let mut frames = FrameWriter { output: BufWriter::new(output), position };
@@ -137,6 +139,7 @@ impl ArchiveCopy {
         let mut written_schemas = 0;
         loop {
             let step = reader.next().await;
+            // Reading can discover schemas. They are written before the records that use them.
             let schemas = reader.converter.schemas.iter().flat_map(|schemas| &schemas.source.stored);
             for schema in schemas.skip(written_schemas) {
                 frames.write(&Frame::Schema(schema.clone()))?;
@@ -161,7 +164,8 @@ impl ArchiveCopy {
         observer.notify(Event::ProgressEnded);
         warn_each(observer, reader.converter.schemas.iter().flat_map(SchemaCopy::warnings));
         if !self.tally.verifies {
-            self.source.report_stray_ids(false, &mut self.tally, observer).await;
+            let has_target_registry = false;
+            self.source.report_stray_ids(has_target_registry, &mut self.tally, observer).await;
         }
         frames.write(&Frame::End(self.end_mark()))?;
         frames.output.flush()

@@ -105,14 +105,15 @@ impl ArchiveCopy {
         Ok(Some(archive))
     }
 
-    /// Compares records, and reports and stores their differences.
+    /// Compares records and reports their differences. If this run has written the archive and they are not the stored
+    /// ones, appends an end mark with them.
     async fn report_records(
         &mut self,
         archive: &Archive,
         wanted: Ranges,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let known = &archive.history.end;
+        let last_mark = &archive.history.end;
         let mut changed = BTreeMap::new();
         for (partition, comparison) in
             compare_records(&mut self.source, archive, wanted, &mut self.tally, observer).await?
@@ -123,7 +124,8 @@ impl ArchiveCopy {
 
             let failures = comparison.failures(&partition);
             let messages: Vec<String> = failures.iter().map(|failure| failure.message.clone()).collect();
-            if messages != known.differences.get(&partition.to_string()).map_or(&[][..], Vec::as_slice) {
+            let stored = last_mark.differences.get(&partition.to_string()).map_or(&[][..], Vec::as_slice);
+            if messages != stored {
                 changed.insert(partition.to_string(), messages);
             }
             self.tally.differ(failures.into_iter().map(Difference::Loss), observer);
@@ -135,8 +137,8 @@ impl ArchiveCopy {
         }
         let mark = EndMark {
             differences: changed,
-            failures: known.failures.clone(),
-            affected: known.affected.clone(),
+            failures: last_mark.failures.clone(),
+            affected: last_mark.affected.clone(),
         };
         let written = FrameWriter { output: file, position: archive.size }.write(&Frame::End(mark));
         written

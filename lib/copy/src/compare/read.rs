@@ -25,7 +25,8 @@ pub(crate) type DigestLists = BTreeMap<TopicPartition, DigestList>;
 /// Test of the partition, the producer and the offset of a record, which is true if this copy has written it.
 type IsOwn<'a> = &'a dyn Fn(&TopicPartition, Option<ProducerId>, i64) -> bool;
 
-/// Reads all records of a reader. A partition that is in `targets` is read only a little beyond the last record there.
+/// Reads all records of a reader, and stores their digests. A partition that is in `targets` is read only a little
+/// beyond the last record there. Failed partitions are missing in the result.
 pub(crate) async fn read_source(
     mut reader: Reader<'_>,
     targets: &DigestLists,
@@ -41,6 +42,7 @@ pub(crate) async fn read_source(
 
     tally.begin_progress("comparing", &reader.ranges);
     while let Some(step) = reader.next().await {
+        // Records were deleted during the read, so the list starts again after them.
         if let ReadStep::Gap(partition, deleted) = step {
             lists.insert(partition, DigestList::starting_at(deleted.end));
             continue;
@@ -82,7 +84,8 @@ fn source_digests(piece: Piece) -> Result<Vec<Digest>, Error> {
     Ok(digests)
 }
 
-/// Reads offsets of a target cluster.
+/// Reads ranges of a target cluster, and stores the digests of their records. `is_own` recognizes those that this copy
+/// has written. If records are deleted during the read, the list starts again after them.
 pub(crate) async fn read_target(
     (client, isolation): (&Client, IsolationLevel),
     ranges: &Ranges,

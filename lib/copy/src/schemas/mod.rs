@@ -87,7 +87,8 @@ impl SchemaCopy {
         Ok(())
     }
 
-    /// Returns the ids of a record that differ in the target. Missing schemas are registered if `registers` is true.
+    /// Returns the ids of a record that differ in the target. If `registers` is true, missing schemas are registered, and
+    /// ids without a schema are counted for a warning. Fails if the bytes of a key would change without permission.
     pub async fn new_ids(
         &mut self,
         record: &RecordRef<'_>,
@@ -96,23 +97,26 @@ impl SchemaCopy {
         let mut new = Fields::<Option<SchemaId>>::default();
         for field in RecordField::BOTH {
             let Some(frame) = field.frame(record) else { continue };
+            // `get_mut` comes first, because `entry` would clone the name for each record.
             let seen = match self.topics.get_mut(record.topic) {
                 Some(seen) => &mut seen[field],
                 None => &mut self.topics.entry(Arc::clone(record.topic)).or_default()[field],
             };
 
-            let is_short = may_be_number(record, field);
-            let is_own =
+            // In a field with 64-bit numbers, eight bytes have an id only if it belongs to the subject of the field.
+            let could_be_number = may_be_number(record, field);
+            let is_of_own_subject =
                 |seen: &FieldIds| matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(_, None)));
-            if is_short
+            if could_be_number
                 && seen.has_numbers
-                && !is_own(seen)
+                && !is_of_own_subject(seen)
                 && self.source.index_in(&field.subject(record.topic), frame.id).is_none()
             {
                 continue;
             }
 
             seen.resolve(&mut self.source, (record.topic, field), frame.id).await?;
+            // Without a target registry, resolving the id is all that is needed.
             let Some(target) = &mut self.target else {
                 let is_known = matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(..)));
                 seen.unchanged += u64::from(registers && !is_known);
@@ -133,7 +137,7 @@ impl SchemaCopy {
             if field == RecordField::Key && !frame.is_in_header() && !target.rewrites_keys {
                 return Err(changed_keys(record.topic, frame.id));
             }
-            seen.has_changed_numbers |= is_short && !is_own(seen);
+            seen.has_changed_numbers |= could_be_number && !is_of_own_subject(seen);
             new[field] = Some(id);
         }
         Ok(new)

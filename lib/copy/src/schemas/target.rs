@@ -185,24 +185,26 @@ impl TargetSchemas {
         failed
     }
 
-    /// Registers a subject of the source, after those that it refers to.
+    /// Registers the missing versions of a subject of the source, after those that it refers to. Also sets the
+    /// compatibility level of new subjects, and ends an import mode that a killed run has left.
     async fn register(&mut self, source: &SourceSchemas, wanted: &str) -> Result<(), OpsError> {
         let mut subjects = BTreeSet::new();
         for index in Self::needed(source, &|subject| subject == wanted)? {
             let subject = self.subject(source, index).to_owned();
             subjects.insert(subject.clone());
-            if self.look_up(source, index).await? {
+            let is_registered = self.look_up(source, index).await?;
+            if is_registered {
                 continue;
             }
 
-            let lost =
+            let not_listed =
                 || OpsError::failed(format!("the registry of the target does not list \"{subject}\" yet"));
             if let Some(level) = self.levels.remove(&subject) {
                 self.registry.set_level(Some(&subject), Some(level)).await?;
             }
-            let schema = self.translated(source, index).ok_or_else(lost)?;
+            let schema = self.translated(source, index).ok_or_else(not_listed)?;
             let latest = self.registry.versions(&subject, Deleted::Hidden).await?.pop();
-            let is_earlier = |latest| {
+            let is_earlier_source_version = |latest| {
                 self.versions
                     .range(..index)
                     .any(|(_, known)| known.subject == subject && known.version == latest)
@@ -213,10 +215,12 @@ impl TargetSchemas {
                 schema,
                 original: &source.stored[index],
             };
-            version.register(latest.is_none_or(is_earlier)).await?;
+            let continues_source = latest.is_none_or(is_earlier_source_version);
+            version.register(continues_source).await?;
 
+            // The lookup stores the new version and its id in `self.versions`.
             self.look_up(source, index).await?;
-            let SubjectVersion { version, id, .. } = *self.versions.get(&index).ok_or_else(lost)?;
+            let SubjectVersion { version, id, .. } = *self.versions.get(&index).ok_or_else(not_listed)?;
             self.registered.push(format!("{subject}@{version} with id {id}"));
         }
 
@@ -287,12 +291,14 @@ impl TargetSchemas {
             let stored = &source.stored[index];
             let subject = self.subject(source, index).to_owned();
             let differs = |text: String| difference(&subject, format!("subject \"{subject}\" {text}"));
-            if !self.look_up(source, index).await? {
+            let is_registered = self.look_up(source, index).await?;
+            if !is_registered {
                 let text = format!("lacks version {} of the source", stored.version);
                 found.push(Difference::Loss(differs(text)));
                 continue;
             }
 
+            // The remaining checks apply once to each subject of a topic, at its latest version.
             let has_later = source.stored[index + 1..].iter().any(|later| later.subject == stored.subject);
             if appends || has_later || !self.subjects.contains_key(&stored.subject) {
                 continue;

@@ -82,19 +82,21 @@ impl NewVersion<'_> {
             .hint(format!("allow the schema with `{allow}`, or select another name with --as")))
     }
 
+    /// Imports the version with its id from the source, and switches the subject to import mode for that if necessary.
     /// Returns false if the registry does not give the version its old id.
     async fn import(&self) -> Result<bool, Error> {
         let Self { registry, subject, schema, original } = self;
         let Some(id) = usable_id(registry, original.id, schema).await? else { return Ok(false) };
         let Some(own_mode) = if_allowed(registry.mode(Some(subject)).await)? else { return Ok(false) };
+        // A subject without its own mode has that of the registry.
         let mode = match &own_mode {
             Some(mode) => Some(mode.clone()),
             None => if_allowed(registry.mode(None).await)?.flatten(),
         };
-        let last = registry.versions(subject, Deleted::Included).await?.pop().unwrap_or(0);
+        let last_version = registry.versions(subject, Deleted::Included).await?.pop().unwrap_or(0);
         let name = VersionName {
             subject: (*subject).to_owned(),
-            version: original.version.max(last.saturating_add(1)),
+            version: original.version.max(last_version.saturating_add(1)),
         };
 
         if mode.as_ref().is_some_and(|mode| mode.starts_with("READONLY")) {
@@ -106,6 +108,7 @@ impl NewVersion<'_> {
             return Ok(true);
         }
 
+        // A simultaneous run may end the import mode, or import the same version first.
         for _ in 0..IMPORT_ATTEMPTS {
             if if_allowed(registry.set_mode(subject, Some(IMPORT_MODE)).await)?.is_none() {
                 break;
@@ -113,6 +116,7 @@ impl NewVersion<'_> {
             let is_missing =
                 !registry.lookup(subject, schema, false).await.is_ok_and(|found| found.is_some());
             let imported = if is_missing { registry.import(&name, id, schema).await } else { Ok(()) };
+            // The mode is restored even after a failed import. Import mode is never kept, because it blocks producers.
             registry.set_mode(subject, own_mode.as_deref().filter(|mode| *mode != IMPORT_MODE)).await?;
             if if_allowed(imported)?.is_some() {
                 return Ok(true);

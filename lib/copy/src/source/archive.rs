@@ -13,7 +13,8 @@ use crate::selection::{GroupChoice, Selection};
 use crate::tally::TopicCopy;
 
 impl Source {
-    /// Selects from an archive that has been checked. `is_wanted` tests the name of a topic.
+    /// Selects from an archive that has been checked, and notes what the selected part lacks. `is_wanted` tests the
+    /// name of a topic.
     pub async fn of_archive(
         mut archive: Archive,
         is_wanted: &dyn Fn(&str) -> bool,
@@ -37,6 +38,7 @@ impl Source {
             let message = format!("the archive has only a part of {partition}{consequence}");
             damage.push(Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) });
         }
+        // Salvaging accepts the damage: it is reported as a loss, and the partitions count as complete.
         if archive.is_salvaged {
             losses.extend(damage);
             incomplete.clear();

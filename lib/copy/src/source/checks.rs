@@ -84,6 +84,7 @@ impl Source {
         observer: &mut dyn Observer,
     ) {
         let StrayIds { topics, is_for_target, .. } = self.converter.stray_ids.take().unwrap_or_default();
+        // The topic of the registry contains the schemas, so a copy of it includes them.
         if topics.is_empty() || self.contents.topics.contains_key(SCHEMAS_TOPIC) {
             return;
         }
@@ -94,14 +95,16 @@ impl Source {
                 "the target has no schema registry configured",
                 "set schema.registry.url for the target, or accept this with --no-schemas",
             ),
-            Some(client) => (
-                client
-                    .describe_topics(&[SCHEMAS_TOPIC])
-                    .await
-                    .is_ok_and(|found| found.iter().any(|(_, topic)| topic.is_ok())),
-                "the source has no schema registry configured",
-                "set schema.registry.url for the source, or accept this with --no-schemas",
-            ),
+            Some(client) => {
+                let described = client.describe_topics(&[SCHEMAS_TOPIC]).await;
+                let has_schemas_topic =
+                    described.is_ok_and(|found| found.iter().any(|(_, topic)| topic.is_ok()));
+                (
+                    has_schemas_topic,
+                    "the source has no schema registry configured",
+                    "set schema.registry.url for the source, or accept this with --no-schemas",
+                )
+            }
             None => (
                 false,
                 "the archive has no schemas",

@@ -50,6 +50,7 @@ impl Source {
         }
         let mut open = OpenTransactions { client, plans, located, hidden };
 
+        // Most transactions end within moments, so the user is told only about a longer wait.
         let limit = self.selection.transaction_wait;
         open.wait(limit.min(SILENT_WAIT)).await;
         if let Some(partition) = open.hidden.keys().next() {
