@@ -60,8 +60,9 @@ impl ClusterCopy {
             found.push(Difference::Harmless(topic_difference(&topic.name, &text)));
         }
 
-        let is_unknown = described.configs.is_none() || (topic.configs.is_empty() && topic.new.is_none());
-        if is_unknown && !self.source.selection.excludes_config("*") {
+        let are_configs_unknown =
+            described.configs.is_none() || (topic.configs.is_empty() && topic.new.is_none());
+        if are_configs_unknown && !self.source.selection.excludes_config("*") {
             let hint =
                 "both sides need DescribeConfigs on the topic; --exclude-config '*' leaves all configs out";
             let failure = topic_difference(&topic.name, "may have other configs: they cannot be read");

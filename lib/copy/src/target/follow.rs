@@ -137,7 +137,8 @@ impl ClusterCopy {
         changes
     }
 
-    /// Makes the planned changes. A topic that does not get them is still copied as far as possible.
+    /// Adds the planned partitions, sets the planned configs, and records how to undo that. A topic that does not get
+    /// them is still copied as far as possible.
     pub(super) async fn follow_source(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         let mut failed = Vec::new();
         let mut warnings = Vec::new();
@@ -151,12 +152,13 @@ impl ClusterCopy {
         }
         warn_each(observer, warnings);
 
-        let mut incomplete = Vec::new();
+        // The known state of each topic is updated with the changes that have succeeded.
+        let mut lacking_partitions = Vec::new();
         for (name, topic) in &mut self.topics {
             let Following { partitions, configs } = std::mem::take(&mut topic.following);
             if let Some(count) = partitions {
                 if failed.contains(&Target::Topic(topic.name.clone())) {
-                    incomplete.push(name.clone());
+                    lacking_partitions.push(name.clone());
                 } else {
                     observer.note(format!("{} now has {count} partitions, like its source", topic.name));
                     topic.partitions = count;
@@ -173,7 +175,7 @@ impl ClusterCopy {
         }
 
         let differences: Vec<_> =
-            incomplete.iter().filter_map(|name| self.leave_out_missing_partitions(name)).collect();
+            lacking_partitions.iter().filter_map(|name| self.leave_out_missing_partitions(name)).collect();
         self.tally.differ(differences, observer);
         Ok(())
     }

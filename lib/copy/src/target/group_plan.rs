@@ -43,7 +43,8 @@ impl ClusterCopy {
         !is_of_consumer(committed) && (self.discovered.contains(partition) || was_found)
     }
 
-    /// Finds the groups whose offsets can be set.
+    /// Finds the groups whose offsets can be set, and holds back those that need the user's consent. Offsets that other
+    /// runs of this copy have probably committed are noted in the progress.
     pub(super) async fn plan_groups(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         let ids: Vec<String> = self.source.contents.groups.keys().cloned().collect();
         let mut found = self.changeable_groups(&ids, observer).await;
@@ -85,6 +86,8 @@ impl ClusterCopy {
         Ok(())
     }
 
+    /// Classifies the `current` offsets of a group in the target that this copy has not noted: by who has probably
+    /// committed them, and by whether the copy would change them.
     fn other_offsets(&self, id: &str, current: &Offsets, translated: &Translation) -> OtherOffsets {
         let mut others = OtherOffsets::default();
         for source in &self.source.contents.groups[id].offsets {

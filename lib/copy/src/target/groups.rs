@@ -34,6 +34,7 @@ impl ClusterCopy {
         }
         let (mut found, mut refused) = find_changeable_groups(&self.client, ids, VERB, None).await;
 
+        // A group with members in the target is a failure only if the user has named it.
         let choice = &self.source.selection.groups;
         let readers =
             refused.extract_if(.., |failure| failure.kind == Kind::Refused && !choice.names(&failure.target));
@@ -48,6 +49,7 @@ impl ClusterCopy {
             failure.hint = Some("stop its members in the target, and copy again".to_owned());
         }
 
+        // A group without a state does not exist yet, so it has no offsets.
         let mut existing = found.clone();
         existing.retain(|_, group| group.state.is_some());
         let (mut offsets, unreadable) = offsets_of(&self.client, &existing).await;
@@ -140,30 +142,32 @@ impl ClusterCopy {
         Ok(Translation(translated))
     }
 
-    /// Commits the translated offsets.
+    /// Commits the translated offsets, except where a group has gone further in the target on its own. Notes them in the
+    /// progress files first.
     pub(super) async fn commit_offsets(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         let translated = self.translate()?;
         let ids: Vec<String> = self.groups.keys().cloned().collect();
 
         let mut changes = Vec::new();
         let mut warnings = Vec::new();
-        for (id, (standing, current)) in self.changeable_groups(&ids, observer).await {
+        // The groups are checked again, because they may have changed since the plan.
+        for (id, (target_group, current)) in self.changeable_groups(&ids, observer).await {
             let group = self.source.contents.groups[&id].clone();
-            let is_new_share_group = standing.state.is_none() && group.is_share_group;
-            let group_type = if is_new_share_group { GroupType::Share } else { standing.group_type };
+            let is_new_share_group = target_group.state.is_none() && group.is_share_group;
+            let group_type = if is_new_share_group { GroupType::Share } else { target_group.group_type };
 
             let mut rows = Vec::new();
             let mut copied = BTreeMap::new();
             for source in &group.offsets {
-                let Some((new, (partition, other))) =
-                    translated.of(source, source.offset).zip(self.other_offset(&id, source, &current))
-                else {
+                let Some(new) = translated.of(source, source.offset) else { continue };
+                let Some((partition, set_by_others)) = self.other_offset(&id, source, &current) else {
                     continue;
                 };
+
                 let (new, warning) =
                     self.without_skipping(&id, source, new, current.get(&partition).map(|at| at.offset.0));
                 warnings.extend(warning);
-                if let Some(other) = other.filter(|other| *other > new) {
+                if let Some(other) = set_by_others.filter(|other| *other > new) {
                     // A comparison reports this itself.
                     if !self.tally.verifies {
                         warnings.push(format!(
@@ -189,7 +193,7 @@ impl ClusterCopy {
             changes.push(GroupChange {
                 group: id,
                 group_type,
-                state: standing.state,
+                state: target_group.state,
                 rows,
                 before: current,
                 copied,
@@ -198,6 +202,7 @@ impl ClusterCopy {
 
         warn_each(observer, warnings);
         changes.retain(|change| !change.rows.is_empty());
+        // The entries are written before the commits, so that a later run recognizes these offsets as its own.
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;
         self.send_commits(&changes, observer).await;
         Ok(())

@@ -102,7 +102,7 @@ pub struct ClusterCopy {
 }
 
 impl ClusterCopy {
-    /// Compares the source with the target and with the progress of earlier runs.
+    /// Plans the copy by comparing the source with the target and with the progress of earlier runs. Changes nothing.
     pub async fn plan(
         mut source: Source,
         (client, registry): (&Client, Option<Registry>),
@@ -128,6 +128,7 @@ impl ClusterCopy {
         copy.plan_topics(observer).await?;
         copy.plan_schemas(registry, observer).await?;
         copy.plan_resume(observer).await?;
+        // The steps above drop the topics that cannot be copied.
         copy.source.contents.topics.retain(|name, _| copy.topics.contains_key(name));
         copy.plan_following(observer);
         copy.source.contents.drop_other_offsets();

@@ -160,6 +160,8 @@ pub(super) struct TopicProgress {
 pub(super) type OnCopied<'a> = &'a mut dyn FnMut(i32, Run, i64);
 
 impl TopicProgress {
+    /// Replays one line of the file, and reports the offsets of written records to `on_copied`. Fails if the format is too
+    /// new, or if the entry does not follow from the earlier ones.
     fn apply(&mut self, entry: Entry, on_copied: OnCopied<'_>) -> io::Result<()> {
         let invalid = |reason: &str| io::Error::new(io::ErrorKind::InvalidData, reason);
         let unknown = || invalid("an entry does not follow from the earlier ones");
@@ -192,11 +194,12 @@ impl TopicProgress {
             }
             Entry::Queued { partition, runs } => {
                 let queued = &mut self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt;
-                // A killed run may have queued the same records.
+                // A killed run may have queued the same records, so only the offsets after those are added.
                 let end = queued.back().map_or(0, |run| run.end());
                 let later = runs.into_iter().filter(|run| run.end() > end);
                 queued.extend(later.map(|run| Run(run.0.max(end), (run.end() - run.0.max(end)) as u32)));
             }
+            // `Send` and `Ack` belong to format 1, and are converted to the current entries.
             Entry::Send { partition, batch: SentBatch { producer: id, epoch, sequence, runs } } => {
                 self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt = runs.into();
                 self.apply(Entry::Producer { partition, id, epoch, sequence }, on_copied)?;
@@ -212,6 +215,7 @@ impl TopicProgress {
                     return Err(unknown());
                 }
                 let progress = self.partitions.get_mut(&partition).ok_or_else(unknown)?;
+                // A target that assigns the same offsets again has lost the earlier records.
                 progress.has_lost_records |= target < progress.target_end;
                 progress.sequence = progress.sequence.map(|sequence| sequence.after(count_of(&runs)));
                 progress.advance(end_of(&runs), target + count_of(&runs) as i64);

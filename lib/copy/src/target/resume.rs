@@ -61,7 +61,10 @@ impl ClusterCopy {
         Ok(())
     }
 
-    /// Handles a target that lacks the first selected records, whose copies started at an offset. Returns a warning.
+    /// Handles a target that lacks the first selected records, and returns a warning if one is needed. `first_copy` is the
+    /// target offset at which their copies started.
+    ///
+    /// A restore into an emptied target starts again. The partition fails if the records belong before those in the target.
     fn check_start(&mut self, partition: &TopicPartition, first_copy: i64) -> Option<String> {
         if self.tally.failed.contains(partition) {
             return None;
@@ -71,8 +74,10 @@ impl ClusterCopy {
         let wanted = self.selected(partition);
         let target = self.target_of(partition);
 
-        let is_older = wanted.start < known.first.min(wanted.end) && self.source.selection.tail.is_none();
-        if !is_older && first_copy >= log.start.min(known.target_end) {
+        let wants_older_records =
+            wanted.start < known.first.min(wanted.end) && self.source.selection.tail.is_none();
+        let has_deleted_copies = first_copy < log.start.min(known.target_end);
+        if !wants_older_records && !has_deleted_copies {
             return None;
         }
 
@@ -84,11 +89,12 @@ impl ClusterCopy {
                 "{target} has been emptied since the last restore, so it gets all records again"
             ));
         }
-        if is_older && log.start == 0 {
+        if wants_older_records && log.start == 0 {
             self.tally.fail(partition.clone(), older_records(&target));
             return None;
         }
 
+        // Records that are past the retention of the target would only be deleted again.
         let retention = Retention::of(&self.topics[&*partition.topic].configs);
         let oldest_ms = self.source.contents.topics[&*partition.topic].oldest_timestamp;
         let has_expired =
@@ -138,6 +144,7 @@ impl ClusterCopy {
         partitions: Vec<TopicPartition>,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
+        // Offsets of the targets that the progress does not explain, by source partition.
         let mut unknown = Ranges::new();
         for (partition, log) in self.locate(partitions, IsolationLevel::ReadUncommitted).await {
             let wanted = self.selected(&partition);
@@ -146,10 +153,12 @@ impl ClusterCopy {
                 Some(known) if known.has_lost_records || log.end < known.target_end => {
                     self.tally.fail(partition.clone(), lost_records(&self.target_of(&partition)));
                 }
+                // The progress is up to date, or nothing is left to copy.
                 Some(known) if log.end == known.target_end || known.next >= wanted.end => {}
                 Some(known) if !log.is_empty() => {
                     unknown.insert(partition, known.target_end.max(log.start)..log.end);
                 }
+                // The further records have been deleted, so they cannot be compared.
                 Some(_) => self.resume_unread(&partition),
                 None if log.is_empty() => {
                     self.continue_after_all(&partition, wanted.start);
@@ -216,23 +225,24 @@ impl ClusterCopy {
         }
     }
 
-    /// Compares offsets of the targets with the sources. The keys are source partitions.
+    /// Compares the `unknown` offsets of the targets with the sources, and adds the records that are copies to the
+    /// progress. The keys are source partitions.
     async fn compare_unknown(
         &mut self,
         unknown: Ranges,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let sources: BTreeMap<_, _> =
+        let source_of: BTreeMap<_, _> =
             unknown.keys().map(|source| (self.target_of(source), source.clone())).collect();
-        let ranges =
-            sources.iter().map(|(target, source)| (target.clone(), unknown[source].clone())).collect();
+        let target_ranges =
+            source_of.iter().map(|(target, source)| (target.clone(), unknown[source].clone())).collect();
         let is_own = |target: &TopicPartition, producer: Option<ProducerId>, _| {
-            self.is_own_producer(&sources[target], producer)
+            self.is_own_producer(&source_of[target], producer)
         };
         let mut store = DigestStore::new(&self.source.selection.temp_dir);
         let read = read_target(
             (&self.client, IsolationLevel::ReadUncommitted),
-            &ranges,
+            &target_ranges,
             &is_own,
             &mut store,
             observer,
@@ -240,13 +250,14 @@ impl ClusterCopy {
         .await?;
 
         let mut targets = DigestLists::new();
-        let mut ranges = Ranges::new();
+        let mut source_ranges = Ranges::new();
         for (target, list) in read {
-            let partition = &sources[&target];
+            let partition = &source_of[&target];
             let wanted = self.selected(partition);
             match list {
                 Err(error) if error.class() == ErrorClass::Denied => self.resume_unread(partition),
                 Err(error) => self.tally.fail(partition.clone(), Failure::of(target.to_string(), &error)),
+                // None of these records is from this copy, so it appends after them.
                 Ok(list) if list.newest_own.is_none() && self.options.appends => {
                     self.skip_other_records(partition)
                 }
@@ -256,15 +267,16 @@ impl ClusterCopy {
                     let start = self
                         .progress(partition)
                         .map_or(if has_moved { 0 } else { wanted.start }, |known| known.next);
-                    ranges.insert(partition.clone(), start..wanted.end);
+                    source_ranges.insert(partition.clone(), start..wanted.end);
                     targets.insert(partition.clone(), list);
                 }
             }
         }
 
+        // The comparison needs all records, so the list of the only offsets to copy is set aside.
         let only = std::mem::take(&mut self.source.converter.only);
         let sources = read_source(
-            self.source.read(ranges, Purpose::Compare)?,
+            self.source.read(source_ranges, Purpose::Compare)?,
             &targets,
             &mut store,
             &mut self.tally,
@@ -305,7 +317,9 @@ impl ClusterCopy {
             }
 
             // Without a common record, only the numbers can show that the target has all that the source has deleted.
-            let has_deleted_more = source.start - source_origin > self.logs[partition].end - target_origin;
+            let deleted_in_source = source.start - source_origin;
+            let added_to_target = self.logs[partition].end - target_origin;
+            let has_deleted_more = deleted_in_source > added_to_target;
             if comparison.pairing.equal == 0 && has_deleted_more && !is_purged(partition) {
                 gaps.push(self.possible_gap(partition, digests)?);
             }
@@ -348,25 +362,32 @@ impl ClusterCopy {
         comparison: &Comparison,
     ) -> Result<bool, Box<Failure>> {
         let rules = self.rules(partition);
-        let Pairing { equal, mapping, source: lacking, own, .. } = &comparison.pairing;
+        let Pairing { equal, mapping, source: only_in_source, own: only_in_copy, .. } = &comparison.pairing;
+
+        // Without the mark of this copy, the records are a copy only if they match, except for a deleted start.
         if target.newest_own.is_none() {
-            let is_complete =
-                !comparison.has_missing() || (lacking.between.count == 0 && self.logs[partition].start > 0);
+            let is_complete = !comparison.has_missing()
+                || (only_in_source.between.count == 0 && self.logs[partition].start > 0);
             return Ok(*equal > 0 && is_complete && !comparison.has_extra());
         }
 
+        // Records that are missing between two copies are lost, unless compaction or a filter explains that.
         let is_sparse = rules.is_compacted() || rules.is_filtered;
-        if lacking.between.count > 0 && !is_sparse && !self.options.only_compares {
+        if only_in_source.between.count > 0 && !is_sparse && !self.options.only_compares {
             return Err(Box::new(lost_records(&self.target_of(partition))));
         }
-        if own.after.count == 0 || lacking.after.count == 0 {
+        let has_diverged = only_in_copy.after.count > 0 && only_in_source.after.count > 0;
+        if !has_diverged {
             return Ok(true);
         }
 
-        let is_past = self.source.archive().is_some() || rules.has_stop;
-        if is_past && !target.has_append_time && source.newest_own < target.newest_own {
+        // Both sides have other records after the last common one. The source may be older than the copy.
+        let ends_in_past = self.source.archive().is_some() || rules.has_stop;
+        if ends_in_past && !target.has_append_time && source.newest_own < target.newest_own {
             return Err(Box::new(older_records(&self.target_of(partition))));
         }
+
+        // Otherwise the source was truncated, unless it has compacted or deleted the originals.
         let start = self.progress(partition).map_or(0, |known| known.next);
         match mapping.end() {
             _ if rules.is_source_compacted => Ok(true),
@@ -375,7 +396,8 @@ impl ClusterCopy {
         }
     }
 
-    /// Adds the equal records to the progress, as if this run had written them.
+    /// Adds the equal records to the progress, as if this run had written them. Also records where the partition continues,
+    /// and with which producer sequence.
     fn adopt(
         &mut self,
         partition: &TopicPartition,
@@ -386,15 +408,20 @@ impl ClusterCopy {
         let log = self.logs[partition].clone();
         let pairing = &comparison.pairing;
         let mapping = &pairing.mapping;
-        let has_expired = source.start > self.progress(partition).map_or(0, |known| known.next);
+        let has_deleted_originals = source.start > self.progress(partition).map_or(0, |known| known.next);
 
+        // Without earlier progress, the start of the copy follows from the comparison.
         if self.progress(partition).is_none() {
-            let (first_source, first_target) =
-                mapping.start().unwrap_or((source.start, if has_expired { log.end } else { log.start }));
+            let (first_source, first_target) = mapping
+                .start()
+                .unwrap_or((source.start, if has_deleted_originals { log.end } else { log.start }));
             let lacks_first_records = pairing.source.before.count > 0 && comparison.has_missing();
             let source_start = if lacks_first_records { first_source } else { source.start };
-            let target_start =
-                if has_expired || pairing.foreign.before.count > 0 { first_target } else { log.start };
+            let target_start = if has_deleted_originals || pairing.foreign.before.count > 0 {
+                first_target
+            } else {
+                log.start
+            };
             self.record(
                 partition,
                 Entry::At { partition: index, source: source_start, target: target_start },
@@ -410,8 +437,9 @@ impl ClusterCopy {
             self.record(partition, Entry::Written { partition: index, runs: vec![*run], target: *target });
         }
 
-        let next = mapping.end().map_or(source.start, |end| end.0);
-        if pairing.source.after.count > 0 || (pairing.equal == 0 && has_expired) {
+        let next = mapping.end().map_or(source.start, |(source_end, _)| source_end);
+        let has_records_to_copy = pairing.source.after.count > 0;
+        if has_records_to_copy || (pairing.equal == 0 && has_deleted_originals) {
             self.topic_mut(partition).has_other_records |= pairing.foreign.after.count > 0;
             self.continue_after_all(partition, next);
         } else if pairing.own.after.count + pairing.foreign.after.count > 0 {
@@ -425,9 +453,10 @@ impl ClusterCopy {
             self.continue_after_all(partition, next);
         }
 
-        let last = target.own_end.filter(|(_, end)| *end == log.end || self.options.appends);
+        // The sequence of this copy's last batch continues if that batch ends the log, or if the copy appends.
+        let last_own_batch = target.own_end.filter(|(_, end)| *end == log.end || self.options.appends);
         let mark = self.topics[&*partition.topic].progress.mark;
-        let sequence = last.map_or(mark.sequence_at(log.end), |(sequence, _)| sequence);
+        let sequence = last_own_batch.map_or(mark.sequence_at(log.end), |(sequence, _)| sequence);
         self.record(partition, Entry::producer(index, sequence));
         self.record_leader_epoch(partition);
         self.topic_mut(partition).is_continued = true;

@@ -16,12 +16,14 @@ use crate::reader::ReadStep;
 use crate::schemas::{SchemaCopy, StrayIds, TargetSchemas, changed_keys};
 
 impl ClusterCopy {
-    /// Loads the subjects of the topics, and looks them up in the target.
+    /// Loads the subjects of the topics, and plans the changes in the `registry` of the target. Drops topics whose schemas
+    /// cannot be loaded or whose keys would change. Without a registry, reports that the schemas are not copied.
     pub(super) async fn plan_schemas(
         &mut self,
         registry: Option<Registry>,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
+        // Within one cluster or one registry, the schema ids stay valid.
         if self.is_same_cluster() {
             self.source.converter.stray_ids = None;
         }
@@ -62,14 +64,15 @@ impl ClusterCopy {
         let mut target = TargetSchemas::new(registry, names);
         target.rewrites_keys = self.options.rewrites_keys;
 
-        let mut changing = BTreeMap::new();
+        // A new schema id changes the bytes of a key, which the user must allow.
+        let mut changing_key_ids = BTreeMap::new();
         if !self.options.rewrites_keys {
             for name in self.topics.keys() {
                 let ids = target.changing_ids(&schemas, &RecordField::Key.subject(name)).await?;
-                changing.insert(name.clone(), ids);
+                changing_key_ids.insert(name.clone(), ids);
             }
         }
-        for (name, id) in self.find_keys(&changing).await? {
+        for (name, id) in self.find_keys(&changing_key_ids).await? {
             target.leave_out(&name);
             self.drop_topic(&name, Failure::of_command(&changed_keys(&name, id)));
         }
