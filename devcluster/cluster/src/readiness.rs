@@ -48,25 +48,28 @@ pub(crate) fn newest_quorum(seen: &[Seen]) -> Option<&QuorumStatus> {
 }
 
 /// Returns the running nodes that can become ready, which excludes those that are cut off from the active controller.
-/// `controllers` are all controllers of the cluster, which are the voters unless the quorum is dynamic.
+/// `controllers` are all controllers of the cluster, which are the voters unless the quorum is dynamic. While no
+/// electable controller is active, returns only the electable ones.
 ///
 /// # Errors
 /// Fails with the reason if no controller can be elected.
 pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Seen>, String> {
-    let dynamic = newest_quorum(&running).filter(|quorum| is_dynamic(quorum));
+    let dynamic_quorum = newest_quorum(&running).filter(|quorum| is_dynamic(quorum));
     // Nodes that are still starting may know other voters.
     if running.iter().any(|seen| seen.status.is_none()) && controller(&running).is_none() {
         return Ok(running);
     }
 
     let is_voter =
-        |seen: &&Seen| dynamic.map_or(controllers.contains(&seen.id), |quorum| seen.votes_in(quorum));
-    let alive: Vec<&Seen> = running.iter().filter(is_voter).collect();
-    let voters = dynamic.map_or(controllers.len(), |quorum| quorum.voters.len());
+        |seen: &&Seen| dynamic_quorum.map_or(controllers.contains(&seen.id), |quorum| seen.votes_in(quorum));
+    let running_voters: Vec<&Seen> = running.iter().filter(is_voter).collect();
+    let voters = dynamic_quorum.map_or(controllers.len(), |quorum| quorum.voters.len());
     let is_majority = |count: usize| count * 2 > voters;
-    if !is_majority(alive.len()) {
+    if !is_majority(running_voters.len()) {
+        // The quorum lists the id of such a node, but with the directory id of its old disk.
         let has_new_disk = |seen: &&Seen| {
-            !is_voter(seen) && dynamic.is_some_and(|quorum| quorum.voters.keys().any(|id| id.0 == seen.id))
+            !is_voter(seen)
+                && dynamic_quorum.is_some_and(|quorum| quorum.voters.keys().any(|id| id.0 == seen.id))
         };
         let replaced = running.iter().filter(has_new_disk).count();
         if !is_majority(voters - replaced) {
@@ -74,16 +77,21 @@ pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Se
         }
         return Err(format!(
             "the quorum has no majority with {} of {voters} controllers running",
-            alive.len()
+            running_voters.len()
         ));
     }
 
-    let reached = |from: &Seen| alive.iter().filter(|to| !from.cut_off.contains(&to.id)).count();
-    let electable: Vec<Seen> =
-        alive.iter().filter(|seen| is_majority(reached(seen))).map(|seen| (*seen).clone()).collect();
+    let reachable_voters =
+        |from: &Seen| running_voters.iter().filter(|to| !from.cut_off.contains(&to.id)).count();
+    let electable: Vec<Seen> = running_voters
+        .iter()
+        .filter(|seen| is_majority(reachable_voters(seen)))
+        .map(|seen| (*seen).clone())
+        .collect();
     if electable.is_empty() {
         return Err("no controller can reach a majority of the quorum, because links are cut".to_owned());
     }
+
     let Some(active) = controller(&electable) else { return Ok(electable) };
     running.retain(|seen| !seen.cut_off.contains(&active));
     Ok(running)

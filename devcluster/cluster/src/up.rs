@@ -52,7 +52,7 @@ pub enum Up {
 }
 
 /// Starts a cluster whose directory is below `root`. The nodes are still starting when this returns; see
-/// [`Cluster::ready`].
+/// [`Cluster::ready`]. If another process already runs the cluster, only checks that the options match it.
 ///
 /// # Errors
 /// Fails with an [`UpError`]. No node is running in this case.
@@ -83,6 +83,7 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     let observed = match existing_state(&cluster_dir, spec) {
         Ok(observed) => observed,
         Err(error) => {
+            // Taking the lock has created files, which must not stay in a directory that is not a cluster's.
             if !cluster_dir.holds_state() {
                 cluster_dir.vacate();
             }
@@ -220,7 +221,8 @@ pub(crate) struct Reserved {
     pub(crate) has_free_ports: bool,
 }
 
-/// Writes the state of a cluster, and starts its nodes and its tasks.
+/// Writes the state of a cluster, and starts its nodes and its tasks. Also starts the schema registry and the OAuth
+/// token endpoint, if the cluster has them. `others` has the ports of other clusters.
 pub(crate) async fn start(
     cluster_dir: ClusterDir,
     lock: ClusterLock,
@@ -228,14 +230,17 @@ pub(crate) async fn start(
     others: &BTreeMap<u16, String>,
     started: Instant,
 ) -> Result<Cluster, UpError> {
-    let shares = open_files::raise(hosts.len())?;
-    let disk = RealDisk::new(shares.data_files);
+    let file_shares = open_files::raise(hosts.len())?;
+    let disk = RealDisk::new(file_shares.data_files);
+
+    // The state gets all its ports first, because the client files and the state file contain them.
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
     let registry_sockets = registry::listen(&mut state, has_free_ports, others)?;
     let (ended, _) = watch::channel(None);
     if state.secure == Some(SecureMode::Oauth) {
         state.token_port = Some(start_token_endpoint(&cluster_dir, &state, others, &ended)?);
     }
+
     let mut settings = secure::prepare(&cluster_dir, &state)?;
     settings.first_records.splice(..0, users);
     let listeners = properties::listeners(&settings.properties)?;
@@ -253,7 +258,7 @@ pub(crate) async fn start(
         disk,
         flush: FlushPool::default(),
         syncs: syncs(&state),
-        shares,
+        shares: file_shares,
         seed,
         node_secret: random_secret(),
         fault_rules: fault_rules.clone(),
@@ -261,16 +266,20 @@ pub(crate) async fn start(
         settings,
         replication: replication.clone(),
     };
+
     if is_new && state.has_dynamic_quorum {
         site.format_with_voters()?;
     }
+
     let node_secret = listeners.is_secured.then(|| site.node_secret.clone());
     let state = watch::Sender::new(Arc::new(state));
     let start_registry = |sockets| registry::start(sockets, &site, state.subscribe(), &listeners);
     let registry = registry_sockets.map(start_registry).transpose()?;
+
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
+
     let inner = Arc::new(Inner {
         cluster_dir,
         state,

@@ -158,13 +158,15 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
     let after_highest = |ports: &mut dyn Iterator<Item = u16>| {
         ports.max().and_then(|last| last.checked_add(1)).map_or(PortRule::Any, PortRule::From)
     };
-    let mut chosen = new.port.map(|port| if port == 0 { PortRule::Any } else { PortRule::Exactly(port) });
+    // The requested port goes to the broker listener, or to the controller listener of a node that is no broker.
+    let mut requested_port =
+        new.port.map(|port| if port == 0 { PortRule::Any } else { PortRule::Exactly(port) });
     let mut planned = NodePlan::new(id, roles);
     let mut more_listeners = Vec::new();
     if roles.is_broker() {
         planned.node.rack = new.rack.clone().or_else(|| smallest_rack(state));
         planned.broker_port =
-            chosen.take().or(Some(after_highest(&mut state.brokers().map(|node| node.broker_port))));
+            requested_port.take().or(Some(after_highest(&mut state.brokers().map(|node| node.broker_port))));
         for listener in plan::listeners(&Spec::default(), Some(state))?.brokers.iter().skip(1) {
             let mut ports =
                 state.brokers().filter_map(|node| node.listener_ports.get(&listener.name).copied());
@@ -174,7 +176,7 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
 
     if roles.is_controller() {
         planned.controller_port =
-            chosen.or(Some(after_highest(&mut state.controllers().map(|node| node.controller_port))));
+            requested_port.or(Some(after_highest(&mut state.controllers().map(|node| node.controller_port))));
     }
     Ok(Plan { state: state.clone(), nodes: vec![planned], more_listeners })
 }
@@ -197,14 +199,16 @@ pub(crate) fn check_removal(
     let mut reasons = Vec::new();
     let mut hints = Vec::new();
 
-    let hosted: Vec<&Assignment> = partitions.iter().filter(|found| found.replicas.contains(&id)).collect();
+    let hosted: Vec<&Assignment> =
+        partitions.iter().filter(|partition| partition.replicas.contains(&id)).collect();
     let is_last_broker = node.roles.is_broker() && brokers == 1;
     if is_last_broker {
         reasons.push("it is the only broker".to_owned());
     } else if !hosted.is_empty() {
         reasons.push(format!("it has replicas of {}", named(&hosted)));
     }
-    if is_last_broker || hosted.iter().any(|partition| partition.replicas.len() >= brokers) {
+    let needs_every_broker = hosted.iter().any(|partition| partition.replicas.len() >= brokers);
+    if is_last_broker || needs_every_broker {
         hints.push("add a broker to replace it with `kr dev node add`".to_owned());
     }
     if !hosted.is_empty() {
@@ -236,8 +240,9 @@ pub(crate) fn check_disk_replacement(
     let mut reasons = Vec::new();
     let mut hints = Vec::new();
 
-    let is_last_copy =
-        |found: &&Assignment| found.replicas.contains(&id) && found.isr.iter().all(|other| *other == id);
+    let is_last_copy = |partition: &&Assignment| {
+        partition.replicas.contains(&id) && partition.isr.iter().all(|other| *other == id)
+    };
     let lost: Vec<&Assignment> = partitions.iter().filter(is_last_copy).collect();
     if !lost.is_empty() {
         reasons.push(format!("no other broker has all records of {}", named(&lost)));

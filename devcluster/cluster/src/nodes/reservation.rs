@@ -49,6 +49,8 @@ pub(crate) async fn reserve_ports_with_retry(
     }
 }
 
+/// Reserves the ports of all planned nodes, and returns the nodes with their port numbers filled in. `others` has the
+/// ports of other clusters, with the names of these clusters.
 fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host>, PortError> {
     let for_brokers = addresses(plan.state.listen);
     let for_controllers = addresses(None);

@@ -69,6 +69,7 @@ impl Port {
         Self::reserve_on(KERNEL, rule, addresses)
     }
 
+    /// Implements [`Self::reserve`] for one kind of kernel. If a search from a port finds no free one, any port is used.
     fn reserve_on(kernel: Kernel, rule: PortRule, addresses: &[IpAddr]) -> Result<Self, PortError> {
         let bind = |number| bind(kernel, number, addresses);
         let refused = |port: u16, source: io::Error| match addresses.first() {
@@ -97,16 +98,16 @@ impl Port {
                 Self::reserve_on(kernel, PortRule::Any, addresses)
             }
             PortRule::Any => {
-                let mut last = None;
+                let mut last_error = None;
                 // A port that is free on one address may be in use on another.
                 for _ in 0..TRIES {
                     match bind(0) {
                         Ok(port) => return Ok(port),
-                        Err(error) if is_taken(&error) => last = Some(error),
+                        Err(error) if is_taken(&error) => last_error = Some(error),
                         Err(source) => return Err(refused(0, source)),
                     }
                 }
-                let source = last.unwrap_or_else(|| io::ErrorKind::AddrInUse.into());
+                let source = last_error.unwrap_or_else(|| io::ErrorKind::AddrInUse.into());
                 Err(PortError::Refused { port: 0, source })
             }
         }

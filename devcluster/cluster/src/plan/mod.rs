@@ -152,7 +152,8 @@ pub(crate) fn listeners(spec: &Spec, observed: Option<&State>) -> Result<Listene
 }
 
 /// Plans a cluster whose options passed [`check`]. With a seed, plans a new cluster with the seed's brokers. `taken`
-/// contains the ports reserved for other clusters. `new_id` becomes the id of a new cluster.
+/// contains the ports reserved for other clusters. `new_id` becomes the id of a new cluster. `observed` is the state of
+/// the cluster, if it exists.
 pub fn plan(
     spec: &Spec,
     seed: Option<&Seed>,
@@ -163,6 +164,8 @@ pub fn plan(
     let replaced =
         if spec.replaces_settings { observed.map(|state| without_settings(state, spec)) } else { None };
     let observed = replaced.as_ref().or(observed);
+
+    // Without `--port`, the first listener in the `listeners` property gives the port of the first broker.
     let listeners = listeners(spec, observed)?.brokers;
     let listed_port =
         Some(listeners[0].port).filter(|port| *port != 0 && spec.properties.contains_key("listeners"));
@@ -204,6 +207,7 @@ pub fn plan(
         plan.state.registry_port = choice.port(plan.state.registry_port);
     }
 
+    // The advertised ports are consecutive, so the one of the last broker must be a valid port too.
     let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u16;
     match spec.advertise.as_ref().and_then(|advertise| advertise.port) {
         Some(first) if first.checked_add(brokers - 1).is_none() => {
@@ -288,6 +292,8 @@ fn plan_seeded(spec: &Spec, seed: &Seed, taken: &BTreeSet<u16>, new_id: String) 
     Ok(plan)
 }
 
+/// Plans another start of an existing cluster. Its nodes keep their ports, and brokers are added up to `--nodes`. Refuses
+/// options that would change the quorum, the ports or the racks, or remove brokers or log directories.
 fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     let name = || observed.name.clone();
     let brokers: Vec<_> = observed.nodes.iter().filter(|node| node.roles.is_broker()).collect();
@@ -303,9 +309,9 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     if let Some((option, has)) = differing_first_option(spec, observed) {
         return Err(PlanError::OnlyWhenNew { name: name(), option, has });
     }
-    let first = brokers.first().map_or(BROKER_PORT, |node| node.broker_port);
-    if spec.port.is_some_and(|wanted| wanted != 0 && wanted != first) {
-        return Err(PlanError::Port { name: name(), has: first });
+    let first_port = brokers.first().map_or(BROKER_PORT, |node| node.broker_port);
+    if spec.port.is_some_and(|wanted| wanted != 0 && wanted != first_port) {
+        return Err(PlanError::Port { name: name(), has: first_port });
     }
     let rack = |index: usize| rack(&spec.racks, index);
     if !spec.racks.is_empty() && brokers.iter().enumerate().any(|(index, node)| node.rack != rack(index)) {
@@ -321,6 +327,7 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
         return Err(PlanError::LogDirs { name: name(), has: observed.log_dirs, wanted: log_dirs });
     }
 
+    // Port 0 means that the node does not have this role.
     let exactly = |port: u16| (port != 0).then_some(PortRule::Exactly(port));
     let mut nodes: Vec<_> = observed
         .nodes

@@ -15,21 +15,25 @@ const DEFAULT_CONTROLLERS: u32 = 3;
 /// Returns the roles of the nodes of a new cluster, by id.
 pub(crate) fn roles(spec: &Spec) -> Result<BTreeMap<i32, Roles>, PlanError> {
     let is_separate = spec.layout == Some(Layout::Separate);
-    let count = listed_count(spec.nodes, &spec.node_ids, "--nodes", "--node-ids")?.unwrap_or(DEFAULT_NODES);
-    let count = check_count("brokers", count, MAX_NODES)?;
+    let broker_count =
+        listed_count(spec.nodes, &spec.node_ids, "--nodes", "--node-ids")?.unwrap_or(DEFAULT_NODES);
+    let broker_count = check_count("brokers", broker_count, MAX_NODES)?;
     let is_free = |id: &i32| !(is_separate && spec.controller_ids.contains(id));
     let brokers: Vec<i32> = match spec.node_ids.is_empty() {
-        true => (1..).filter(is_free).take(count as usize).collect(),
+        true => (1..).filter(is_free).take(broker_count as usize).collect(),
         false => spec.node_ids.clone(),
     };
     let mut nodes: BTreeMap<i32, Roles> = brokers.iter().map(|id| (*id, Roles::Broker)).collect();
 
     // An even number of controllers tolerates no more failures than the odd number below it.
-    let by_default = if count < DEFAULT_CONTROLLERS { 1 } else { DEFAULT_CONTROLLERS };
+    let by_default = if broker_count < DEFAULT_CONTROLLERS { 1 } else { DEFAULT_CONTROLLERS };
     let wanted = listed_count(spec.controllers, &spec.controller_ids, "--controllers", "--controller-ids")?;
-    let most = if is_separate || !spec.controller_ids.is_empty() { MAX_NODES } else { count };
-    let wanted = check_count("controllers", wanted.unwrap_or(by_default), most)?;
-    for index in 0..wanted as usize {
+    // Unless they are separate or listed, the controllers are the first brokers.
+    let max_controllers =
+        if is_separate || !spec.controller_ids.is_empty() { MAX_NODES } else { broker_count };
+    let controller_count = check_count("controllers", wanted.unwrap_or(by_default), max_controllers)?;
+
+    for index in 0..controller_count as usize {
         let id = match spec.controller_ids.get(index) {
             Some(id) => *id,
             None if is_separate => next_id(&nodes, Roles::Controller),

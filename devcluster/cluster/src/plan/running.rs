@@ -58,15 +58,14 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         _ => {}
     }
 
-    let first = brokers.first().map_or(0, |node| node.broker_port);
-    if let Some(port) = spec.port.filter(|port| *port != 0 && *port != first) {
-        return refuse(format!("--port {port}"), format!(" on port {first}"));
+    let first_port = brokers.first().map_or(0, |node| node.broker_port);
+    if let Some(port) = spec.port.filter(|port| *port != 0 && *port != first_port) {
+        return refuse(format!("--port {port}"), format!(" on port {first_port}"));
     }
 
     let racks = || brokers.iter().map(|node| node.rack.as_deref());
-    if !spec.racks.is_empty()
-        && !racks().eq(spec.racks.iter().cycle().take(brokers.len()).map(|rack| Some(rack.as_str())))
-    {
+    let wanted_racks = spec.racks.iter().cycle().take(brokers.len()).map(|rack| Some(rack.as_str()));
+    if !spec.racks.is_empty() && !racks().eq(wanted_racks) {
         let has: Vec<_> = racks().map(|rack| rack.unwrap_or("none")).collect();
         return refuse(format!("--racks {}", spec.racks.join(",")), format!(" with racks {}", has.join(",")));
     }
@@ -75,8 +74,12 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         let has = format!(" with profile {}", profile_name(state.profile));
         return refuse(format!("--profile {}", profile_name(profile)), has);
     }
+
     let checks = [differing_first_option, other_property, other_registry, other_address, other_security];
-    checks.iter().find_map(|check| check(spec, state)).map_or(Ok(()), |(option, has)| refuse(option, has))
+    match checks.iter().find_map(|check| check(spec, state)) {
+        Some((option, has)) => refuse(option, has),
+        None => Ok(()),
+    }
 }
 
 /// Returns the option for the schema registry if it does not match, and the current value.

@@ -78,10 +78,10 @@ pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, own: &Propertie
     }
     all.extend(own.clone());
 
-    let others = own.get("super.users").map(|users| format!(";{users}")).unwrap_or_default();
-    // Other rules may keep the subject of the administrator's certificate.
+    let other_super_users = own.get("super.users").map(|users| format!(";{users}")).unwrap_or_default();
+    // The user's principal mapping rules may keep the whole subject of the administrator's certificate.
     let subject = if own.contains_key(MAPPING_RULES) { format!(";User:CN={ADMIN}") } else { String::new() };
-    all.insert("super.users".to_owned(), format!("User:{ADMIN}{subject}{others}"));
+    all.insert("super.users".to_owned(), format!("User:{ADMIN}{subject}{other_super_users}"));
     all
 }
 

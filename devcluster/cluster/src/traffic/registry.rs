@@ -35,6 +35,7 @@ impl RegistryTraffic {
         Box::new(move |exchange| Box::pin(Arc::clone(&shared).serve(exchange)))
     }
 
+    /// Answers a request, subject to the fault rules that hit it. `None` closes the connection without a response.
     async fn serve(self: Arc<Self>, exchange: Exchange<'_>) -> Option<Response> {
         let mut open = OpenRequest::new(&exchange, &self.traffic);
         if !exchange.is_refused {
@@ -45,9 +46,9 @@ impl RegistryTraffic {
             logs::sink(&self.logs, logs::SUPERVISOR)(Level::Info, &message);
         }
 
-        let ending =
+        let deciding_fault =
             open.hits.iter().copied().find(|(_, action)| !matches!(action, FaultAction::Delay { .. }));
-        let response = match ending {
+        let response = match deciding_fault {
             Some((_, FaultAction::RegistryError(code))) => {
                 Some(error_response(code, "Error injected by a fault rule"))
             }
@@ -65,6 +66,7 @@ impl RegistryTraffic {
             None => Some(exchange.answer.await),
         };
 
+        // A delay ends early if its rule is removed.
         for (rule, action) in &open.hits {
             if let FaultAction::Delay { ms } = action {
                 let removed = wait_while(|| self.rules.contains(*rule));
@@ -72,6 +74,7 @@ impl RegistryTraffic {
             }
         }
 
+        // `open` passes these fields to the traces when it is dropped.
         open.outcome =
             if response.is_some() { RequestOutcome::Answered } else { RequestOutcome::ClosedByNode };
         open.response =
@@ -122,7 +125,8 @@ impl<'a> OpenRequest<'a> {
         RegistryRequest { line: &self.line, client_id, user: self.user.as_deref() }
     }
 
-    /// Describes the request. Its headers are left out, because they have the credentials.
+    /// Describes the request, with both bodies if `with_messages` is set. Its headers are left out, because they have the
+    /// credentials.
     fn trace_line(&self, with_messages: bool) -> TraceLine {
         let request = self.request;
         let response = self.response.as_ref();
@@ -135,6 +139,8 @@ impl<'a> OpenRequest<'a> {
             ["id", "version"].iter().filter_map(|name| Some(format!(", {name} {}", answer[name].as_i64()?))),
         );
 
+        let injecting_hit =
+            self.hits.iter().find(|(_, action)| matches!(action, FaultAction::RegistryError(_)));
         let error = |(status, _): &(u16, String)| RequestError {
             name: format!("HTTP_{status}"),
             code: i16::try_from(*status).unwrap_or_default(),
@@ -142,11 +148,7 @@ impl<'a> OpenRequest<'a> {
             message: answer["message"]
                 .as_str()
                 .map(|text| format!("{text} (error {})", answer["error_code"])),
-            rule: self
-                .hits
-                .iter()
-                .find(|(_, action)| matches!(action, FaultAction::RegistryError(_)))
-                .map(|hit| hit.0),
+            rule: injecting_hit.map(|(rule, _)| *rule),
         };
 
         let sent = || {

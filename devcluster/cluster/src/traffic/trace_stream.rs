@@ -34,6 +34,7 @@ pub(crate) async fn send(
     (mut read, mut write): (impl AsyncRead + Unpin, impl AsyncWrite + Unpin),
     cluster_ended: impl Future<Output = ()>,
 ) -> io::Result<()> {
+    // Any byte from the reader stops the trace, as does the end of its input.
     let stopped = async {
         tokio::select! {
             _ = read.read_u8() => {}
@@ -55,6 +56,7 @@ pub(crate) async fn send(
             _ = subscription.queue.recv_many(&mut batch, BATCH_REQUESTS) => {}
         }
 
+        // A batch is empty only if the queue is closed and drained.
         let is_last = batch.is_empty();
         let bytes = batch.iter().map(QueuedRequest::bytes).sum();
         // Converting is slow and may read files, so it must not run on the thread of the supervisor.
