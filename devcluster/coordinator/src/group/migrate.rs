@@ -66,6 +66,8 @@ pub(crate) fn converted(
     Ok(Some(upgraded))
 }
 
+/// Converts a member of a classic group to a stable member of a consumer group that owns `partitions` since `epoch`.
+/// Its subscription is read from the metadata of `protocol`, which the group has chosen.
 fn consumer_member(
     member: &Member,
     protocol: Option<&str>,

@@ -80,10 +80,11 @@ impl ClassicGroup {
         self.complete_join(fx, now);
     }
 
-    /// Completes the join phase. Removes dynamic members that have not joined. Static members stay.
+    /// Completes the join phase. Removes dynamic members that have not joined. Static members stay. Then starts the next
+    /// generation, answers the waiting JoinGroup requests, and waits for the SyncGroup requests.
     fn complete_join(&mut self, fx: &mut Effects, now: Now) {
-        let join = Timer::Join(self.id.clone());
-        fx.timers.cancel(&join);
+        let join_timer = Timer::Join(self.id.clone());
+        fx.timers.cancel(&join_timer);
 
         let missing = self
             .members
@@ -101,7 +102,7 @@ impl ClassicGroup {
         if !self.elect_leader() {
             // Only absent static members remain, so the group waits for them again.
             let round = self.rebalance_timeout().max(ABSENT_ROUND_MIN);
-            fx.timers.set(join, now.mono + round);
+            fx.timers.set(join_timer, now.mono + round);
             return;
         }
 
@@ -112,7 +113,8 @@ impl ClassicGroup {
         self.enter(Phase::CompletingRebalance { unsynced, storing: None }, now.wall_ms);
 
         for id in self.members.keys().cloned().collect::<Vec<_>>() {
-            let response = self.joined(&id, false);
+            let skip_assignment = false;
+            let response = self.joined(&id, skip_assignment);
             let Some(member) = self.members.get_mut(&id) else { continue };
             member.answer_join(response, fx);
             member.is_new = false;

@@ -65,7 +65,8 @@ impl<P: ModernProtocol> Draft<P> {
         true
     }
 
-    /// Returns the member that sent a heartbeat with this member epoch, or creates it if it joins.
+    /// Returns the member that sent a heartbeat with this member epoch, or creates it if it joins. A static member that
+    /// joins replaces the holder of its instance id, if that one has left temporarily or uses the classic protocol.
     ///
     /// A member that missed the last response still sends its previous epoch. `may_have_missed_response` returns false
     /// if its report contradicts that.

@@ -233,7 +233,7 @@ impl<P: ModernProtocol> ModernGroup<P> {
             .with_group_type(P::NAME.into())
     }
 
-    /// Applies a record of this group.
+    /// Applies a record of this group. A value of `None` is a tombstone.
     pub(crate) fn replay(&mut self, record: ModernRecord<'_, P>) {
         match record {
             ModernRecord::Metadata(key, Some(metadata)) => {

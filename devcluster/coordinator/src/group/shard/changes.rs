@@ -160,6 +160,7 @@ impl GroupShard {
         let Some(change) = self.changes.remove(&id) else { return VecDeque::new() };
 
         if !replicated {
+            // The expired members are still in the group. A short session makes the coordinator remove them again.
             for member in &change.expired {
                 self.fx.start_session(&id, member, RETRY_AFTER, now.mono);
             }
@@ -174,6 +175,7 @@ impl GroupShard {
         }
 
         self.replace_group(&id, change.group);
+        // A consumer group may have become a classic group, whose sessions start as after a load.
         if let Some(Group::Classic(group)) = self.groups.get_mut(&id) {
             group.loaded(&mut self.fx, now);
             if change.rebalances {

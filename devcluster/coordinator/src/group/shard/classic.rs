@@ -20,7 +20,7 @@ use crate::group::shard::GroupShard;
 
 impl GroupShard {
     /// Handles a JoinGroup request. Creates the group if necessary and writes its first record. If an empty group of
-    /// another protocol has the same id, deletes it.
+    /// another protocol has the same id, deletes it. A consumer group with members takes the sender as a classic member.
     pub(crate) fn join(&mut self, request: &JoinGroupRequest, caller: Caller, waiter: Waiter, now: Now) {
         let id: Arc<str> = request.group_id.as_str().into();
         if let Some(Group::Consumer(group)) = self.groups.get(&id)
@@ -30,14 +30,14 @@ impl GroupShard {
         }
 
         let joining = Joining::new(request, caller, waiter);
-        let leftovers = match self.groups.get_mut(&id) {
+        let tombstones = match self.groups.get_mut(&id) {
             Some(Group::Classic(group)) => return group.join(joining, &mut self.fx, now),
             Some(group) if !group.is_disposable() => {
                 return joining.refuse("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL, &mut self.fx);
             }
             None if !joining.member_id.is_empty() => {
-                let id = joining.member_id.clone();
-                return joining.refuse(&id, ErrorCode::UNKNOWN_MEMBER_ID, &mut self.fx);
+                let member_id = joining.member_id.clone();
+                return joining.refuse(&member_id, ErrorCode::UNKNOWN_MEMBER_ID, &mut self.fx);
             }
             Some(group) => group.tombstones(&id),
             None => Vec::new(),
@@ -50,7 +50,7 @@ impl GroupShard {
             return;
         }
 
-        let mut records = leftovers;
+        let mut records = tombstones;
         records.push(group.record_of_new());
         self.groups.insert(id.clone(), Group::Classic(Box::new(group)));
         self.fx.append(records, Completion::NewGroup(id), now);

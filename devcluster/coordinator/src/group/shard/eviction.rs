@@ -90,21 +90,24 @@ impl GroupShard {
         };
         self.fx.timers.set(Timer::Eviction(id.clone()), now.mono + CHECK_INTERVAL);
 
-        let is_over = eviction.deadline <= now.mono || group.is_empty();
-        let mut has_held = |is_ready: bool, time: Duration| {
-            eviction.ready_since = is_ready.then(|| eviction.ready_since.unwrap_or(now.mono));
-            is_over || eviction.ready_since.is_some_and(|since| since + time <= now.mono)
+        // After the deadline, or in an empty group, no stage waits for its condition any longer.
+        let stops_waiting = eviction.deadline <= now.mono || group.is_empty();
+        // Records the result of this check, and returns true if the condition has held for `time` without a break.
+        let mut has_held = |condition: bool, time: Duration| {
+            eviction.ready_since = condition.then(|| eviction.ready_since.unwrap_or(now.mono));
+            stops_waiting || eviction.ready_since.is_some_and(|since| since + time <= now.mono)
         };
 
         match &eviction.stage {
             Stage::Waiting { spared } => {
+                // A single member has nobody to lose its partitions to.
                 let mut owners = if group.member_ids().len() > 1 { group.owners() } else { Vec::new() };
-                owners.retain(|owner| is_over || !spared.contains(owner));
+                owners.retain(|owner| stops_waiting || !spared.contains(owner));
                 if has_held(!owners.is_empty(), OWNER_FOR) {
                     self.fence_one(id, &owners, now);
                 }
             }
-            Stage::Fenced { member, .. } if is_over => {
+            Stage::Fenced { member, .. } if stops_waiting => {
                 let member = member.clone();
                 self.remove_fenced(id, member, now);
             }
@@ -133,6 +136,7 @@ impl GroupShard {
         let Some(eviction) = self.evictions.get_mut(id) else { return Some((request, caller)) };
 
         let activity = activity(&request, is_classic());
+        // A join without an id may come from the evicted member too.
         let is_join_of = |member: &str| match activity {
             Activity::Rejoin(sender) => sender == member,
             Activity::Join => true,
@@ -144,7 +148,7 @@ impl GroupShard {
                 *has_noticed = true;
                 self.fx.reply(token, request.refuse(*error, caller.api_version));
             }
-            // It may still be using its partitions.
+            // The member rejoins before it has seen an error, so it may still be using its partitions. Start over.
             (Stage::Fenced { member, has_noticed: false }, Activity::Rejoin(sender))
                 if **member == **sender =>
             {
@@ -154,6 +158,7 @@ impl GroupShard {
             (Stage::Fenced { member, has_noticed: true }, _) if is_join_of(member) => {
                 let member = member.clone();
                 self.remove_fenced(&id.into(), member, now);
+                // The next stage holds this join back.
                 return self.apply_eviction(request, caller, token, now);
             }
             (Stage::Absent { member, joins }, _) if is_join_of(member) => {

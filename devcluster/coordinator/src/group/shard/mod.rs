@@ -97,6 +97,7 @@ impl GroupShard {
         let Some((request, caller)) = self.defer_request(request, caller, token, now) else { return };
         let Some((request, caller)) = self.apply_eviction(request, caller, token, now) else { return };
 
+        // Handlers that may have to wait send their response themselves.
         let response = match request {
             GroupRequest::Join(request) => return self.join(&request, caller, waiter, now),
             GroupRequest::Sync(request) => return self.sync(&request, waiter, now),
@@ -196,6 +197,7 @@ impl GroupShard {
                 }
             }
             Timer::Session { group, member } => {
+                // At most one of the two calls applies, depending on the type of the group.
                 self.with_classic(&group, |group, fx| group.on_session_timeout(&member, fx, now));
                 self.remove_expired_member(&group, &member, now);
             }

@@ -62,6 +62,7 @@ impl GroupShard {
                 let mut response = DeletableGroupResult::default().with_group_id(id.clone());
                 if let Err(error) = result {
                     response.error_code = append_error(error).0;
+                    // The group is restored, unless a new one has taken its id in the meantime.
                     self.groups.entry(id.as_str().into()).or_insert(*group);
                 }
                 self.fx.reply(token, GroupResponse::Delete(response));

@@ -42,6 +42,8 @@ impl GroupShard {
         }
     }
 
+    /// Returns the changed group and the answer for a member that joins, stays or leaves. Restarts the session of a member
+    /// that does not leave. The first member of an empty group starts the initial rebalance delay.
     fn decide_streams_heartbeat(
         &mut self,
         request: &StreamsGroupHeartbeatRequest,
@@ -52,7 +54,8 @@ impl GroupShard {
 
         let id: Arc<str> = request.group_id.as_str().into();
         let member_id: Arc<str> = request.member_id.as_str().into();
-        let mut draft = self.open_group(&id, request.member_epoch == JOIN)?;
+        let is_joining = request.member_epoch == JOIN;
+        let mut draft = self.open_group(&id, is_joining)?;
         let instance_id = request.instance_id.as_deref();
 
         if matches!(request.member_epoch, LEAVE | STATIC_MEMBER_LEFT) {
@@ -87,6 +90,7 @@ impl GroupShard {
         }
         let answer = heartbeat(&mut draft, &request, caller, &context, is_delayed)?;
 
+        // The timer is set only now, so that a rejected heartbeat starts no delay.
         if starts_delay {
             self.fx.timers.set_if_absent(timer, now.mono + delay);
         }

@@ -58,24 +58,25 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
     }
 
     let readers_per_partition = members.len().div_ceil(partitions.len());
+    // A slot is one partition for one member. The quotas add up to `slots`, and differ by at most one.
     let slots = readers_per_partition * partitions.len();
     let quota = |index: usize| {
         (slots * (index + 1)).div_ceil(members.len()) - (slots * index).div_ceil(members.len())
     };
 
     // Members keep their previous partitions, up to their quota.
-    let mut free: BTreeMap<TopicPartition, usize> =
+    let mut free_slots: BTreeMap<TopicPartition, usize> =
         partitions.iter().map(|at| (*at, readers_per_partition)).collect();
     let mut assigned: Vec<BTreeSet<TopicPartition>> = Vec::new();
     for (index, member) in members.iter().enumerate() {
         let previous = member.previous.iter().flat_map(|(topic, set)| set.iter().map(|at| (*topic, *at)));
         let mut kept = BTreeSet::new();
-        for at in previous {
+        for partition in previous {
             if kept.len() < quota(index)
-                && let Some(slots) = free.get_mut(&at).filter(|slots| **slots > 0)
+                && let Some(left) = free_slots.get_mut(&partition).filter(|left| **left > 0)
             {
-                *slots -= 1;
-                kept.insert(at);
+                *left -= 1;
+                kept.insert(partition);
             }
         }
         assigned.push(kept);
@@ -84,14 +85,13 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
     // The remaining slots go to the members below their quota, in turn.
     let mut unfilled: VecDeque<usize> =
         (0..members.len()).filter(|index| assigned[*index].len() < quota(*index)).collect();
-    for (at, slots) in free {
-        let mut left = slots;
+    for (partition, mut left) in free_slots {
         for _ in 0..unfilled.len() {
             if left == 0 {
                 break;
             }
             let Some(index) = unfilled.pop_front() else { break };
-            if assigned[index].insert(at) {
+            if assigned[index].insert(partition) {
                 left -= 1;
             }
             if assigned[index].len() < quota(index) {

@@ -49,7 +49,7 @@ pub(crate) fn leave(
         .with_member_epoch(request.member_epoch))
 }
 
-/// Adds or updates a member, and returns its assignment.
+/// Adds or updates a member, and returns its assignment. Also marks the subscribed partitions that have no state yet.
 pub(crate) fn heartbeat(
     draft: &mut ShareDraft,
     request: &ShareGroupHeartbeatRequest,
@@ -59,26 +59,30 @@ pub(crate) fn heartbeat(
 ) -> Result<ShareGroupHeartbeatResponse, Refusal> {
     draft.group.check_room(&request.member_id, None, max_size)?;
     let member_id = request.member_id.as_str().into();
+    // The request reports no partitions that could contradict a missed response.
     let before = draft.sender(&member_id, None, request.member_epoch, |_| true)?;
     let mut member = before.clone();
     update(&mut member, request, caller);
     if member.metadata != before.metadata {
         draft.write_member(&member);
     }
+
     draft.change_state(|state| state.forget_deleted_topics(&context.cluster));
     let subscription_changed =
         member.metadata.subscribed_topic_names != before.metadata.subscribed_topic_names;
-    let is_settled = !draft.group.is_assignment_outdated();
-    let must_bump = subscription_changed || (is_settled && draft.group.has_outdated_partitions());
-    let has_changed = draft.update_subscriptions(must_bump, &context.cluster);
+    // Partitions whose state has changed since the last target assignment need a new one, unless that is due anyway.
+    let is_target_current = !draft.group.is_assignment_outdated();
+    let must_bump = subscription_changed || (is_target_current && draft.group.has_outdated_partitions());
+    let has_new_epoch = draft.update_subscriptions(must_bump, &context.cluster);
+
     draft.update_target(context);
     if !draft.revoke_if_forced(&member_id, request.member_epoch) {
-        draft.reconcile(&member, has_changed, &context.cluster);
+        draft.reconcile(&member, has_new_epoch, &context.cluster);
     }
     draft.request_state(context);
 
     let member = draft.group.member(&request.member_id)?;
-    let tells_assignment = request.member_epoch == JOIN
+    let sends_assignment = request.member_epoch == JOIN
         || request.subscribed_topic_names.is_some()
         || member.assigned != before.assigned;
     let interval = i32::try_from(context.settings.heartbeat_interval.as_millis()).unwrap_or(i32::MAX);
@@ -86,7 +90,7 @@ pub(crate) fn heartbeat(
         .with_member_id(Some(request.member_id.clone()))
         .with_member_epoch(member.epoch)
         .with_heartbeat_interval_ms(interval)
-        .with_assignment(tells_assignment.then(|| sent(&member.assigned))))
+        .with_assignment(sends_assignment.then(|| sent(&member.assigned))))
 }
 
 /// Updates the member from a request. Missing fields stay unchanged.

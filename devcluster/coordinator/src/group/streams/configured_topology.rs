@@ -85,6 +85,8 @@ impl ConfiguredTopology {
         }
     }
 
+    /// Determines the tasks of each subtopology and the internal topics that must be created. Missing source topics are an
+    /// error, while missing internal topics only set `problem` in the result.
     fn configure(
         topology: &StreamsGroupTopologyValue,
         cluster: &ClusterMetadata,

@@ -33,7 +33,8 @@ const ACCEPTABLE_RECOVERY_LAG: i64 = 10_000;
 /// Response to a heartbeat, and the internal topics that the broker must create.
 pub(crate) type Answer = (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>);
 
-/// Adds or updates a member, and returns its next assignment.
+/// Adds or updates a member, and returns its next assignment and the internal topics that are missing. `is_delayed` is
+/// true during the initial rebalance delay, in which no target assignment is computed.
 pub(crate) fn heartbeat(
     draft: &mut Draft,
     request: &StreamsGroupHeartbeatRequest,
@@ -53,8 +54,9 @@ pub(crate) fn heartbeat(
     if member_changed {
         draft.write_member(&member);
     }
-    let stale = update_topology(draft, request, &member)?;
-    let (hash, configured) = configure_topology(draft, context)?;
+
+    let stale_topology = update_topology(draft, request, &member)?;
+    let (metadata_hash, configured) = configure_topology(draft, context)?;
     if configured.is_ready() {
         check_tasks(request, &configured)?;
     }
@@ -64,8 +66,8 @@ pub(crate) fn heartbeat(
     }
 
     let must_bump = member_changed && (request.instance_id.is_none() || is_relevant(&before, &member));
-    update_epoch(draft, must_bump, hash, &configured, context);
-    let is_current = !is_delayed && draft.update_target(context);
+    update_epoch(draft, must_bump, metadata_hash, &configured, context);
+    let is_target_current = !is_delayed && draft.update_target(context);
     if !draft.revoke_if_forced(&member_id, request.member_epoch) {
         draft.reconcile(&member_id, owned.as_ref(), is_delayed)?;
     }
@@ -73,8 +75,8 @@ pub(crate) fn heartbeat(
         request_shutdown(draft, &member_id);
     }
 
-    let mut statuses: Vec<Problem> = stale.into_iter().collect();
-    if !is_current {
+    let mut statuses: Vec<Problem> = stale_topology.into_iter().collect();
+    if !is_target_current {
         let detail = "The assignment is delayed until more members can join or the interval has passed.";
         statuses.push(Problem::new(status::ASSIGNMENT_DELAYED, detail.to_owned()));
     }
@@ -83,6 +85,7 @@ pub(crate) fn heartbeat(
     if caller.api_version >= FIRST_WITH_CLIENT_TAG_STATUS {
         statuses.extend(missing_tags(&member, context));
     }
+
     let response = respond_to(draft, request, owned.as_ref(), &before, context)?;
     let statuses = statuses.into_iter().map(|problem| {
         Status::default()
@@ -260,6 +263,7 @@ fn respond_to(
         response.warmup_tasks = Some(respond(&member.assigned.warmup));
     }
 
+    // A new endpoint epoch makes every member receive the endpoints with its next heartbeat.
     let endpoint = &member.metadata.user_endpoint;
     if *endpoint != before.metadata.user_endpoint || (tasks_changed && endpoint.is_some()) {
         Arc::make_mut(&mut draft.group).protocol_state.unrecorded.endpoint_epoch += 1;

@@ -65,12 +65,15 @@ impl<'a> PartitionCounts<'a> {
         })
     }
 
+    /// Decides the partition count of each repartition topic: the one that the application sets, or else that of the largest
+    /// known input of the subtopology that writes the topic.
     fn decide_repartition_topics(&mut self) -> Result<(), TopicProblem> {
         let topology = self.topology;
         let sources = topology.subtopologies.iter().flat_map(|s| &s.repartition_source_topics);
         let fixed = sources.clone().filter(|topic| topic.partitions != 0);
         self.decided.extend(fixed.map(|topic| (topic.name.as_str(), topic.partitions)));
 
+        // An input may be a repartition topic too, whose count is known only after another pass.
         loop {
             let mut is_complete = true;
             let mut has_progress = false;

@@ -63,7 +63,9 @@ impl Reconciliation<'_> {
         !tasks.is_empty() && self.owned.is_none_or(|owned| owned.contains_any(tasks))
     }
 
-    fn step(&self, member: &StreamsMember, epoch: i32) -> StreamsMember {
+    /// Returns the member after one step towards its target. If it must first revoke tasks, it gets `revoking_epoch` and no
+    /// new tasks. Otherwise it gets the target epoch, and the tasks of its target that no other member has.
+    fn step(&self, member: &StreamsMember, revoking_epoch: i32) -> StreamsMember {
         let had = &member.assigned;
         let target = self.target;
         let mut next = member.clone();
@@ -73,7 +75,8 @@ impl Reconciliation<'_> {
         next.assigned.warmup.retain(|task| target.warmup.contains(task));
 
         // A standby or warm-up task that the member keeps in another role is not revoked.
-        let is_kept = |task: &TaskId, other: &TaskSet| target.active.contains(task) || other.contains(task);
+        let is_kept =
+            |task: &TaskId, other_role: &TaskSet| target.active.contains(task) || other_role.contains(task);
         let mut revoked = had.clone();
         revoked.active.retain(|task, _| !target.active.contains(task));
         revoked.standby.retain(|task| !target.standby.contains(task) && !is_kept(task, &target.warmup));
@@ -87,7 +90,7 @@ impl Reconciliation<'_> {
         next.assigned.warmup.extend(target.warmup.iter().filter(has_state).cloned());
 
         if self.still_has_any(&revoked) {
-            next.epoch = epoch;
+            next.epoch = revoking_epoch;
             next.state = MemberState::Unrevoked;
             next.pending_revocation = revoked;
             self.keep_until_active(had, &mut next);
@@ -96,11 +99,8 @@ impl Reconciliation<'_> {
 
         next.epoch = self.target_epoch;
         next.pending_revocation = AssignedTasks::default();
-        next.state = if self.assign_free_tasks(&mut next.assigned) {
-            MemberState::Stable
-        } else {
-            MemberState::Unreleased
-        };
+        let has_whole_target = self.assign_free_tasks(&mut next.assigned);
+        next.state = if has_whole_target { MemberState::Stable } else { MemberState::Unreleased };
         self.keep_until_active(had, &mut next);
         next
     }

@@ -11,37 +11,43 @@ use kr_kafka::coordinator::java_hash;
 /// Gives every member an equal number of partitions, preferably its previous ones. If they cannot be distributed
 /// evenly, some members get one more: first those that had it before.
 pub(super) fn assign(members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) -> Targets {
-    let mut all: BTreeSet<(TopicId, PartitionId)> = topics
+    let mut unvisited: BTreeSet<(TopicId, PartitionId)> = topics
         .iter()
         .flat_map(|(topic, count)| (0..*count).map(|partition| (*topic, PartitionId(partition))))
         .collect();
-    let Some(share) = all.len().checked_div(members.len()) else { return Targets::new() };
-    let mut with_one_more = all.len() % members.len();
+    let Some(min_quota) = unvisited.len().checked_div(members.len()) else { return Targets::new() };
+    let mut extras_left = unvisited.len() % members.len();
     let owned: BTreeSet<_> = members.iter().flat_map(previous).collect();
-    let mut free: Vec<_> = all.difference(&owned).copied().collect();
+    let mut free: Vec<_> = unvisited.difference(&owned).copied().collect();
 
+    // Members keep their previous partitions, up to their quota.
     let mut targets = Targets::new();
     let mut unfilled = Vec::new();
     for (index, member) in in_kafkas_order(members).into_iter().enumerate() {
-        let has_one_more = with_one_more > 0;
-        let mut quota = share + usize::from(has_one_more);
+        let may_take_extra = extras_left > 0;
+        let mut quota = min_quota + usize::from(may_take_extra);
         let target = targets.entry(member.id.clone()).or_default();
-        for at in previous(member).filter(|at| all.remove(at)) {
+        // The filter skips partitions that are not in `topics`, or that an earlier member had too.
+        for (topic, partition) in previous(member).filter(|previous| unvisited.remove(previous)) {
             if quota > 0 {
-                target.entry(at.0).or_default().insert(at.1);
+                target.entry(topic).or_default().insert(partition);
                 quota -= 1;
             } else {
-                free.push(at);
+                free.push((topic, partition));
             }
         }
-        // The member does not have an extra partition yet, and enough members remain to take the extra ones.
-        if has_one_more && quota > 0 && members.len() - index > with_one_more {
+
+        // A member that has no extra partition yet leaves it to later members, if there are enough of them.
+        let later_members_suffice = members.len() - index > extras_left;
+        if may_take_extra && quota > 0 && later_members_suffice {
             quota -= 1;
-        } else if has_one_more {
-            with_one_more -= 1;
+        } else if may_take_extra {
+            extras_left -= 1;
         }
         unfilled.push((member.id.clone(), quota));
     }
+
+    // The free partitions fill the rest of each quota.
     let mut free = free.into_iter();
     for (member, quota) in unfilled {
         for (topic, partition) in free.by_ref().take(quota) {

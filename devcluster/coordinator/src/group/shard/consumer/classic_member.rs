@@ -58,6 +58,8 @@ impl GroupShard {
         self.write_draft(draft, Completion::reply(token, GroupResponse::Join(response)), now);
     }
 
+    /// Returns the changed group and the response for the JoinGroup request of a classic member. An error comes with the
+    /// member id for its response, which is a new one for `MEMBER_ID_REQUIRED`.
     fn decide_join(
         &mut self,
         request: &JoinGroupRequest,
@@ -114,9 +116,9 @@ impl GroupShard {
         let owned = by_id(&subscription.owned, &context.cluster);
         let assignor = draft.group.preferred_assignor().map(str::to_owned);
 
-        let holder =
+        let instance_holder =
             request.group_instance_id.as_deref().and_then(|id| draft.group.static_member(id)).cloned();
-        let member = match &holder {
+        let member = match &instance_holder {
             None if request.group_instance_id.is_some() && !request.member_id.is_empty() => {
                 return Err(Refusal::new(ErrorCode::UNKNOWN_MEMBER_ID, "no member has the instance id"));
             }
@@ -136,7 +138,7 @@ impl GroupShard {
         update_member(&mut member, request, subscription, caller);
         let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
 
-        let replaces_consumer_member = holder.is_some_and(|holder| !holder.is_classic());
+        let replaces_consumer_member = instance_holder.is_some_and(|holder| !holder.is_classic());
         let downgrades = replaces_consumer_member && self.can_downgrade_without(&draft.group, &[]);
         if !downgrades {
             draft.update_target(context);
@@ -152,7 +154,7 @@ impl GroupShard {
         Ok(())
     }
 
-    /// Answers a SyncGroup request of a classic member with its assignment.
+    /// Answers a SyncGroup request of a classic member with its assignment and restarts its session, or tells it to rejoin.
     pub(crate) fn sync_consumer_group(&mut self, request: &SyncGroupRequest, now: Now) -> SyncGroupResponse {
         let id: Arc<str> = request.group_id.as_str().into();
         let refuse = |code: ErrorCode| SyncGroupResponse::default().with_error_code(code.0);
@@ -172,6 +174,7 @@ impl GroupShard {
         {
             return refuse(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
         }
+        // A member that must revoke partitions gets its reduced assignment, even if there is a newer target.
         if group.assignment_epoch > member.epoch && member.state != MemberState::Unrevoked {
             self.expect_rejoin(&id, &member, now);
             return refuse(ErrorCode::REBALANCE_IN_PROGRESS);
@@ -185,8 +188,9 @@ impl GroupShard {
             now.mono,
         );
 
-        let version = protocol.and_then(|protocol| read_subscription(&protocol.metadata).ok());
-        let version = version.map_or(0, |subscription| subscription.version);
+        // The assignment is encoded in the version of the member's subscription.
+        let subscription = protocol.and_then(|protocol| read_subscription(&protocol.metadata).ok());
+        let version = subscription.map_or(0, |subscription| subscription.version);
         SyncGroupResponse::default()
             .with_protocol_type(request.protocol_type.clone())
             .with_protocol_name(request.protocol_name.clone())

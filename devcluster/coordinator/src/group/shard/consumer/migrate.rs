@@ -14,7 +14,7 @@ use crate::group::modern::Refusal;
 use crate::group::shard::GroupShard;
 
 impl GroupShard {
-    /// Converts a classic group with members to a consumer group, if that is allowed.
+    /// Converts a classic group with members to a consumer group, if that is allowed. Returns the draft with the records.
     pub(super) fn upgrade(&mut self, id: &Arc<str>, now: Now) -> Result<Draft, Refusal> {
         let refuse = |why: &str| {
             let message = format!("classic group {id} cannot become a consumer group: {why}");

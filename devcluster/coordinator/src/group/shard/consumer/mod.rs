@@ -45,6 +45,8 @@ impl GroupShard {
         }
     }
 
+    /// Returns the changed group and the response for a member that joins, stays or leaves. Restarts the session of a member
+    /// that does not leave.
     fn decide_heartbeat(
         &mut self,
         request: &ConsumerGroupHeartbeatRequest,
@@ -58,7 +60,8 @@ impl GroupShard {
             "" => uuid_text(self.fx.uuid()).into(),
             id => id.into(),
         };
-        let mut draft = self.open_consumer_group(&id, request.member_epoch == JOIN, now)?;
+        let is_joining = request.member_epoch == JOIN;
+        let mut draft = self.open_consumer_group(&id, is_joining, now)?;
         let context = self.group_context(self.consumer_settings(&id), now);
 
         if matches!(request.member_epoch, LEAVE | STATIC_MEMBER_LEFT) {

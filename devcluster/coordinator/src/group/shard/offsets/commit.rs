@@ -42,6 +42,7 @@ impl GroupShard {
         }
 
         let group: Arc<str> = request.group_id.as_str().into();
+        // The response starts with an entry without error for each partition, in the order of the request.
         let mut response = offset_commit_error(&request.topics, ErrorCode::NONE);
         let mut changes = Vec::new();
         for (topic, answers) in request.topics.iter().zip(&mut response.topics) {
@@ -64,7 +65,7 @@ impl GroupShard {
         }
 
         let records = changes.iter().map(|(key, value)| key.record(value.clone())).collect();
-        let waiting = if mutant!(self.fx.config, commit_answered_early) {
+        let completion = if mutant!(self.fx.config, commit_answered_early) {
             self.fx.reply(token, GroupResponse::OffsetCommit(response));
             Completion::Nothing
         } else {
@@ -73,11 +74,11 @@ impl GroupShard {
 
         match producer {
             Some(producer) => {
-                let append = self.fx.append_in_transaction(producer, records, waiting, now);
+                let append = self.fx.append_in_transaction(producer, records, completion, now);
                 self.offsets.stage_open(append, producer.id, changes);
             }
             None => {
-                let append = self.fx.append(records, waiting, now);
+                let append = self.fx.append(records, completion, now);
                 self.offsets.stage(append, changes);
             }
         }

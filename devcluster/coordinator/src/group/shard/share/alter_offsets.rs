@@ -26,7 +26,8 @@ use crate::shard::Token;
 use crate::share::state::{ShareStateAction, ShareStateRequest};
 
 impl GroupShard {
-    /// Resets the start offsets of an empty group. Creates the group if it does not exist.
+    /// Resets the start offsets of an empty group. Creates the group if it does not exist. The change is recorded first, then
+    /// the share coordinators reset the state, and then the request is answered.
     pub(crate) fn alter_share_offsets(
         &mut self,
         request: &AlterShareGroupOffsetsRequest,
@@ -34,7 +35,8 @@ impl GroupShard {
         now: Now,
     ) {
         let id: Arc<str> = request.group_id.as_str().into();
-        let mut draft = match self.open_empty_share_group(&id, true) {
+        let may_create = true;
+        let mut draft = match self.open_empty_share_group(&id, may_create) {
             Ok(draft) => draft,
             Err(refusal) => {
                 let response = AlterShareGroupOffsetsResponse::default()

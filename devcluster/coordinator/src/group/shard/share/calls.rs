@@ -28,6 +28,7 @@ impl GroupShard {
 
     /// Reports the results of [`Output::ShareState`]. Must be called once for each request, even if it failed.
     pub fn share_state_answered(&mut self, id: ShareCallId, results: ShareStateResults, now: Now) {
+        // While the group has a pending change, the call stays open and its results are handled later.
         let Some((call, _)) = self.share_calls.open.get(&id) else { return };
         if let Some(change) = self.changes.get_mut(&call.group) {
             return change.defer(Deferred::ShareState(id, results));

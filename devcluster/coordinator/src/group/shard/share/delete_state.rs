@@ -21,7 +21,8 @@ use crate::shard::Token;
 use crate::share::state::{ShareStateAction, ShareStateRequest};
 
 impl GroupShard {
-    /// Deletes the offsets of a group for some topics.
+    /// Deletes the offsets of an empty group for some topics. The deletion is recorded first, then the share coordinators
+    /// delete the state, and then the request is answered.
     pub(crate) fn delete_share_offsets(
         &mut self,
         request: &DeleteShareGroupOffsetsRequest,
@@ -29,7 +30,8 @@ impl GroupShard {
         now: Now,
     ) {
         let id: Arc<str> = request.group_id.as_str().into();
-        let mut draft = match self.open_empty_share_group(&id, false) {
+        let may_create = false;
+        let mut draft = match self.open_empty_share_group(&id, may_create) {
             Ok(draft) => draft,
             Err(refusal) => {
                 let response = DeleteShareGroupOffsetsResponse::default()
@@ -44,9 +46,11 @@ impl GroupShard {
         let mut to_delete = Partitions::new();
         for topic in &request.topics {
             let known = cluster.topic(&topic.topic_name);
-            let state = known.and_then(|known| draft.group.state_of(known));
-            responses.push(response(&topic.topic_name, known, state.is_some()));
-            to_delete.extend(known.map(|known| known.id).zip(state));
+            let with_state = known.and_then(|known| draft.group.state_of(known));
+            responses.push(response(&topic.topic_name, known, with_state.is_some()));
+            if let (Some(known), Some(partitions)) = (known, with_state) {
+                to_delete.insert(known.id, partitions);
+            }
         }
 
         let response = DeleteShareGroupOffsetsResponse::default().with_responses(responses);
