@@ -135,6 +135,7 @@ impl SharePartition {
             }
         }
 
+        // The records stay in `Settling` until the update is written. A renewal only extends the lock.
         let update = self.new_update();
         let mut changes = Vec::new();
         for (first, end, kind) in runs {
@@ -159,8 +160,9 @@ impl SharePartition {
         }
 
         // Records below the start offset are finished, but a new leader delivers them again unless that is saved.
-        let is_dropped = |batch: &Acknowledgement| batch.first < start && batch.last >= self.saved_start;
-        if changes.is_empty() && !acknowledgements.iter().any(is_dropped) {
+        let is_finished_but_unsaved =
+            |batch: &Acknowledgement| batch.first < start && batch.last >= self.saved_start;
+        if changes.is_empty() && !acknowledgements.iter().any(is_finished_but_unsaved) {
             return Ok(None);
         }
         self.unwritten.push_back(Update { id: Some(update), changes });

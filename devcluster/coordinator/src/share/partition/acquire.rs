@@ -73,7 +73,7 @@ struct Acquisition<'a> {
 
 impl SharePartition {
     /// Acquires records for a member. `fetched` must have been read from
-    /// [`next_fetch_offset`](Self::next_fetch_offset) on.
+    /// [`next_fetch_offset`](Self::next_fetch_offset) on. Archives aborted records and gaps in the log on the way.
     pub fn acquire(
         &mut self,
         request: &AcquireRequest,
@@ -110,7 +110,7 @@ impl SharePartition {
         self.advance_start();
         if !acquisition.acquired.is_empty() {
             let until = acquisition.lock.until;
-            self.next_expiry = Some(self.next_expiry.map_or(until, |at| at.min(until)));
+            self.next_expiry = Some(self.next_expiry.map_or(until, |expiry| expiry.min(until)));
         }
         acquisition.acquired
     }
@@ -158,11 +158,14 @@ impl SharePartition {
         self.append(end, 0, RecordState::Archived);
     }
 
+    /// Acquires the available records from `first` to before `end` until the acquisition is full, and increases their
+    /// delivery counts.
     fn acquire_between(&mut self, first: Offset, end: Offset, acquisition: &mut Acquisition<'_>) {
         let mut at = first;
         while at < end.min(acquisition.below) && !acquisition.is_full(at) {
-            let known = self.records.range(..=at).next_back().map(|(_, range)| range);
-            let Some(range) = known.filter(|range| range.end > at) else {
+            let preceding = self.records.range(..=at).next_back().map(|(_, range)| range);
+            let Some(range) = preceding.filter(|range| range.end > at) else {
+                // No range contains the offset, so this is the first delivery of these records.
                 let until = acquisition.cut(at, end);
                 self.append(until, 1, RecordState::Acquired(acquisition.lock.clone()));
                 self.acquired(at, until, 1, acquisition);
@@ -181,7 +184,8 @@ impl SharePartition {
                 continue;
             }
 
-            if !acquisition.throttle(deliveries, range.batch_len, range_end) {
+            let may_acquire_now = acquisition.throttle(deliveries, range.batch_len, range_end);
+            if !may_acquire_now {
                 return;
             }
             acquisition.together_below = range.batch_end;

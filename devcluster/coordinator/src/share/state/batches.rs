@@ -24,20 +24,21 @@ pub(super) fn merge(old: &[StateBatch], new: &[StateBatch], start: Option<Offset
         return batches;
     }
 
-    let mut changes = BTreeMap::<Offset, Vec<(Priority, i32)>>::new();
+    // The offsets at which a batch begins (+1) or has ended (-1). Between two of them, the state is the same.
+    let mut boundaries = BTreeMap::<Offset, Vec<(Priority, i32)>>::new();
     for batch in batches.iter().filter(|batch| batch.first_offset <= batch.last_offset) {
         let priority = (batch.delivery_count, batch.delivery_state);
-        changes.entry(batch.first_offset).or_default().push((priority, 1));
-        changes.entry(batch.last_offset + 1).or_default().push((priority, -1));
+        boundaries.entry(batch.first_offset).or_default().push((priority, 1));
+        boundaries.entry(batch.last_offset + 1).or_default().push((priority, -1));
     }
 
     let mut merged = Vec::new();
     // Number of batches that contain the current offset, by priority.
     let mut open = BTreeMap::<Priority, i32>::new();
     let mut from = start;
-    for (offset, changes) in changes {
-        if let Some((priority, _)) = open.last_key_value() {
-            push(&mut merged, from, offset, *priority);
+    for (offset, changes) in boundaries {
+        if let Some((highest, _)) = open.last_key_value() {
+            push(&mut merged, from, offset, *highest);
         }
         for (priority, delta) in changes {
             let count = open.entry(priority).or_default();

@@ -40,7 +40,7 @@ impl PartitionState {
         }
     }
 
-    /// The state after an update record.
+    /// Returns the state after an update record. If there is no state before it, the update takes the place of a snapshot.
     pub(super) fn after_update(before: Option<Self>, update: ShareUpdateValue) -> Self {
         let ShareUpdateValue {
             snapshot_epoch,

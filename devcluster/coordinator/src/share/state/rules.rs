@@ -51,12 +51,13 @@ pub(super) fn decide(
                 start_offset: state.current.start_offset,
                 batches: state.current.state_batches.clone(),
             };
-            let is_new = *leader_epoch != state.leader_epoch;
-            let record = is_new.then(|| {
+            // A read with a new leader epoch records it, which fences the previous leader.
+            let is_new_leader = *leader_epoch != state.leader_epoch;
+            let record = is_new_leader.then(|| {
                 let next = ShareUpdateValue {
                     leader_epoch: LeaderEpoch(*leader_epoch),
                     state_batches: Vec::new(),
-                    ..unchanged(&state.current)
+                    ..empty_update(&state.current)
                 };
                 record(request, state, next, facts)
             });
@@ -64,6 +65,7 @@ pub(super) fn decide(
         }
         (ShareStateAction::Write { start_offset, delivery_complete_count, batches, .. }, Some(state)) => {
             let current = &state.current;
+            // The count belongs to a start offset, so the one with the later start offset wins.
             let count = match start_offset.cmp(&current.start_offset) {
                 std::cmp::Ordering::Less => current.delivery_complete_count,
                 std::cmp::Ordering::Equal => current.delivery_complete_count.max(*delivery_complete_count),
@@ -73,7 +75,7 @@ pub(super) fn decide(
                 start_offset: current.start_offset.max(*start_offset),
                 delivery_complete_count: count,
                 state_batches: batches.clone(),
-                ..unchanged(current)
+                ..empty_update(current)
             };
             (ShareStateResponse::Done, Some(record(request, state, next, facts)))
         }
@@ -166,7 +168,8 @@ fn summary(state: Option<&PartitionState>) -> ShareStateSummary {
     }
 }
 
-fn unchanged(current: &ShareSnapshotValue) -> ShareUpdateValue {
+/// Returns an update that changes nothing.
+fn empty_update(current: &ShareSnapshotValue) -> ShareUpdateValue {
     ShareUpdateValue {
         snapshot_epoch: current.snapshot_epoch,
         leader_epoch: current.leader_epoch,

@@ -175,7 +175,8 @@ impl ShareStateShard {
         self.timers.next_deadline()
     }
 
-    /// Processes the queued work of a share partition until a change is pending.
+    /// Processes the queued work of a share partition until a change is pending. Removes its entry if neither work nor state
+    /// is left.
     pub(super) fn run(&mut self, key: &SharePartitionKey, now: Now) {
         while let Some(entry) = self.entries.get_mut(key)
             && entry.change.is_none()
@@ -202,6 +203,7 @@ impl ShareStateShard {
             match rules::decide(entry.state.as_ref(), &request, facts) {
                 Ok((response, Some(record))) => {
                     self.append(vec![record]);
+                    // The request is answered when the change that the append has started is complete.
                     if let Some(change) = self.entries.get_mut(key).and_then(|entry| entry.change.as_mut()) {
                         change.answer = Some((token, response));
                     }
