@@ -53,26 +53,30 @@ fn end_in_same_epoch(current: &Transaction, request: &EndTransaction, now: Now) 
     }
 }
 
+/// Ends a transaction of a client that gets a new epoch for each transaction, or recognizes a retry. If the epochs of its
+/// producer id are used up, the producer gets the id in `spare`.
 fn end_with_bump(
     current: &Transaction,
     request: &EndTransaction,
     spare: &mut Option<ProducerId>,
     now: Now,
 ) -> Result<End, ErrorCode> {
-    let ours = current.producer;
-    let theirs = request.producer;
+    let stored = current.producer;
+    let sent = request.producer;
+
     // The client may retry a request that has already taken effect. Since then, the epoch or even the producer id has
     // changed.
-    let after_rotation = Some(theirs.id) == current.previous_id
-        && theirs.id != ours.id
-        && theirs.is_exhausted()
-        && ours.epoch == 0;
-    let is_repeated = after_rotation || (theirs.id == ours.id && theirs.bumped().epoch == ours.epoch);
-    if ours.id != theirs.id && !after_rotation {
+    let is_retry_after_new_id = Some(sent.id) == current.previous_id
+        && sent.id != stored.id
+        && sent.is_exhausted()
+        && stored.epoch == 0;
+    let is_retry_after_bump = sent.id == stored.id && sent.bumped().epoch == stored.epoch;
+    let is_repeated = is_retry_after_new_id || is_retry_after_bump;
+    if stored.id != sent.id && !is_retry_after_new_id {
         return Err(ErrorCode::INVALID_PRODUCER_ID_MAPPING);
     }
 
-    let is_current = theirs == ours;
+    let is_current = sent == stored;
     let is_valid = match current.state {
         State::Empty | State::Ongoing => is_current,
         State::Prepare(_) => is_repeated,

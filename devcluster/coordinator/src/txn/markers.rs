@@ -78,11 +78,13 @@ impl TxnShard {
                 entry.unmarked.remove(partition);
                 entry.failed.remove(partition);
                 if entry.unmarked.is_empty() {
+                    // With no marker missing, this completes the transaction.
                     self.write_markers(&id, now);
                 }
             }
             Err(_) => {
                 entry.failed.insert(partition.clone());
+                // One retry covers all failed markers, so only the first failure schedules it.
                 if entry.failed.len() == 1 {
                     self.retry_later(&id, now);
                 }
