@@ -115,36 +115,44 @@ impl<'a> DetachedLog<'a> {
     /// Writes the metadata log into the first log directory of every node, and gives these directories their identity.
     pub(crate) fn write(&self, first_dir: impl Fn(&NodeState) -> PathBuf) -> Result<(), InterchangeError> {
         let directory = |node: &NodeState| identify(self.state, node, &first_dir(node));
+        // The voters of a dynamic quorum are in the log, so the copy needs its own.
         let voters =
             self.log.has_dynamic_quorum.then(|| CopiedVoters::new(self.state, &self.log.voters, directory));
         let voters = voters.transpose()?;
 
         let mut dirs = Vec::new();
         for node in &self.state.nodes {
+            // Called for its effect: it writes the `meta.properties` of the node.
             directory(node)?;
             dirs.push(first_dir(node).join(layout::METADATA_DIR));
         }
         dirs.iter().try_for_each(|dir| create_dir(dir))?;
-        let write = |name: &Path, content: &[u8]| {
+        let write_to_all_nodes = |name: &Path, content: &[u8]| {
             dirs.iter().try_for_each(|dir| write_file(&dir.join(name), content))
         };
 
+        // The snapshot follows the appended records and the control records.
         let MetadataLog { end, epoch, appended_ms, .. } = *self.log;
         let image = self.controller.image();
         let control = voters.as_ref().map(CopiedVoters::records).unwrap_or_default();
         let name = layout::snapshot_file(self.end() + control.len() as i64, epoch);
-        write(name.as_ref(), &snapshot::write_with(&image.records(), &control, epoch, appended_ms))?;
+        write_to_all_nodes(
+            name.as_ref(),
+            &snapshot::write_with(&image.records(), &control, epoch, appended_ms),
+        )?;
+        // Without segments of the original, the snapshot is the whole log.
         if self.log.segments.is_empty() {
             return Ok(());
         }
 
-        for (path, size) in &self.log.segments {
+        for (path, valid_size) in &self.log.segments {
             let mut segment = fs::read(path).map_err(InterchangeError::at("read", path))?;
-            segment.truncate(*size as usize);
+            segment.truncate(*valid_size as usize);
             let segment = voters.as_ref().map(|voters| voters.readdress(&segment)).unwrap_or(segment);
-            write(path.file_name().unwrap_or_default().as_ref(), &segment)?;
+            write_to_all_nodes(path.file_name().unwrap_or_default().as_ref(), &segment)?;
         }
 
+        // The appended records and the control records form one more segment.
         let version = image.metadata_version().unwrap_or_default();
         let mut segment = Vec::new();
         let mut next = end;
@@ -159,7 +167,7 @@ impl<'a> DetachedLog<'a> {
         if !control.is_empty() {
             segment.extend_from_slice(&control_batch(next, epoch, appended_ms, &control));
         }
-        write(layout::offset_file(end, FileKind::Log).as_ref(), &segment)
+        write_to_all_nodes(layout::offset_file(end, FileKind::Log).as_ref(), &segment)
     }
 }
 

@@ -69,6 +69,7 @@ impl MetadataLog {
         }
     }
 
+    /// Reads the directory of a metadata log: the latest snapshot, the batches after it, and the state of the quorum.
     fn read(dir: &Path) -> Result<Self, InterchangeError> {
         let mut segments = Vec::new();
         let mut snapshots = Vec::new();
@@ -94,7 +95,9 @@ impl MetadataLog {
 
         let mut segments_end = Offset::ZERO;
         for (index, (_, path)) in segments.iter().enumerate() {
-            if segments.get(index + 1).is_some_and(|(next, _)| *next <= log.end) {
+            // A segment that has only records of the snapshot is listed, but not replayed.
+            let is_in_snapshot = segments.get(index + 1).is_some_and(|(next_base, _)| *next_base <= log.end);
+            if is_in_snapshot {
                 let size = fs::metadata(path).map_err(InterchangeError::at("read", path))?.len();
                 log.segments.push((path.clone(), size));
                 segments_end = segments[index + 1].0;
@@ -102,6 +105,7 @@ impl MetadataLog {
                 segments_end = log.replay_segment(path)?.unwrap_or(segments_end);
             }
         }
+        // Segments that end before the snapshot would leave a gap in a copy.
         if segments_end != log.end {
             log.segments.clear();
         }

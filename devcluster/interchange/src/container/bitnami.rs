@@ -90,7 +90,8 @@ fn passwords(
     Ok(users)
 }
 
-/// Takes the variables for TLS, and adds the default properties for the files in `certs`.
+/// Takes the variables for TLS, and adds the default properties for the files in `certs`. Does nothing without a TLS
+/// listener or a key store.
 pub(super) fn take_certificates(
     settings: &Properties,
     variables: &mut Variables,
@@ -109,6 +110,7 @@ pub(super) fn take_certificates(
     variables.remove("KAFKA_TLS_TYPE");
 
     let mut set = |key: &str, value: &str| defaults.set(key, value, None);
+    // With a separate key file, the key store has only the certificates.
     let pem_key = if is_pem { find("keystore.key") } else { None };
     match pem_key {
         Some(key) => {

@@ -36,6 +36,7 @@ pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is
     let public_host = value("advertised.host.name");
     let public_port = value("advertised.port");
 
+    // The older settings describe only one listener, with the name PLAINTEXT.
     let has_default_name =
         matches!(given.listeners(LISTENERS)[..], [] | [Listener { name: "PLAINTEXT", .. }]);
     if !has_default_name {
@@ -43,18 +44,17 @@ pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is
     }
 
     if given.get(ADVERTISED).is_none() && public_host.or(public_port).is_some() {
-        let bound = given.listeners(LISTENERS).first().map(|listener| listener.port.to_string());
-        settings.set(
-            ADVERTISED,
-            &address(public_host.or(host), public_port.or(bound.as_deref()).or(port)),
-            None,
-        );
+        let bound_port = given.listeners(LISTENERS).first().map(|listener| listener.port.to_string());
+        let advertised = address(public_host.or(host), public_port.or(bound_port.as_deref()).or(port));
+        settings.set(ADVERTISED, &advertised, None);
         ["advertised.host.name", "advertised.port"].iter().for_each(|key| settings.remove(key));
     }
 
-    let has_own_default = matches!(vendor, Vendor::Bitnami | Vendor::Debezium);
-    let is_missing = given.get(LISTENERS).is_none() && host.or(port).or(settings.get(ADVERTISED)).is_some();
-    if is_missing || (has_own_default && (is_derived || given.get(LISTENERS).is_none())) {
+    let lacks_listeners = given.get(LISTENERS).is_none();
+    let has_any_address = host.or(port).or(settings.get(ADVERTISED)).is_some();
+    let vendor_has_default = matches!(vendor, Vendor::Bitnami | Vendor::Debezium);
+    let uses_vendor_default = vendor_has_default && (is_derived || lacks_listeners);
+    if (lacks_listeners && has_any_address) || uses_vendor_default {
         settings.set(LISTENERS, &address(host, port), None);
         ["host.name", "port"].iter().filter(|key| value(key).is_some()).for_each(|key| settings.remove(key));
     }
@@ -74,33 +74,42 @@ pub(super) fn apply(
             settings.set(ADVERTISED, &format!("{name}://localhost:{BROKER_PORT}"), None);
         }
     }
+
     let given = settings.clone();
     if let Some(entry) = given.list(LISTENERS).into_iter().find(|entry| Listener::parse(entry).is_none()) {
         let reason = format!("property {LISTENERS}: {entry:?} is not NAME://HOST:PORT");
         return Err(InterchangeError::refused(reason, "correct the value"));
     }
+
     let controller = given.get("controller.listener.names").unwrap_or("CONTROLLER");
     let (of_controller, mut of_brokers): (Vec<_>, Vec<_>) =
         given.listeners(LISTENERS).into_iter().partition(|listener| listener.is_named(controller));
     check_port_ranges(&of_brokers, brokers)?;
+
     match spec.secure {
         Some(mode) => secure_all(settings, &of_brokers, mode)?,
-        // The context of the cluster uses the first listener, and has no credentials.
+        // The context of the cluster uses the first listener, and has no credentials. So a PLAINTEXT one moves to the front.
         None => {
-            let open =
+            let plaintext =
                 of_brokers.iter().position(|listener| given.protocol(listener.name) == Some("PLAINTEXT"));
-            of_brokers.get_mut(..=open.unwrap_or(0)).into_iter().for_each(|front| front.rotate_right(1));
+            if let Some(index) = plaintext {
+                of_brokers[..=index].rotate_right(1);
+            }
         }
     }
+
     let entry = |listener: &Listener<'_>| format!("{}://{}:{}", listener.name, listener.host, listener.port);
     let entries: Vec<String> = of_brokers.iter().chain(&of_controller).map(entry).collect();
     settings.set(LISTENERS, &entries.join(","), None);
 
+    // With `--port 0`, the controllers get any free ports too.
     if spec.port != Some(0) {
         spec.controller_port =
             Some(of_controller.first().map_or_else(|| unused_port(&of_brokers), |listener| listener.port));
     }
     spec.port = spec.port.or(of_brokers.first().map(|listener| listener.port));
+
+    // The cluster has one listen address for all listeners.
     let (local, public): (Vec<&Listener<'_>>, Vec<_>) =
         of_brokers.iter().partition(|listener| is_local(listener));
     if !public.is_empty() {

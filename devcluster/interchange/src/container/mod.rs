@@ -93,25 +93,31 @@ impl Container {
             file.entries().for_each(|(key, value)| of_files.set(key, value, None));
         }
 
-        let of_options = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options));
+        let jaas_option = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options));
         // Bitnami's image generates this file from the variables, unless one is mounted.
-        let of_options = of_options.filter(|path| !path.ends_with("bitnami/kafka/config/kafka_jaas.conf"));
+        let jaas_option = jaas_option.filter(|path| !path.ends_with("bitnami/kafka/config/kafka_jaas.conf"));
         let jaas_file =
-            of_options.map(Path::to_owned).or_else(|| bitnami::config_file(image, "kafka_jaas.conf"));
+            jaas_option.map(Path::to_owned).or_else(|| bitnami::config_file(image, "kafka_jaas.conf"));
 
-        let mut left = variables.clone();
-        left.remove(NEW_CLUSTER_ID);
-        let topics = topics::take(&mut left, &mut notes);
+        // Each step takes the variables that it understands. The remaining ones become settings, or are reported as unused.
+        let mut remaining = variables.clone();
+        remaining.remove(NEW_CLUSTER_ID);
+        let topics = topics::take(&mut remaining, &mut notes);
+
+        // Bitnami's defaults come first, so that the files and the variables override them.
         let mut settings = Properties::parse("the container", b"");
         let mut credentials = Vec::new();
         if vendor == Vendor::Bitnami {
-            let given = combined(&of_files, &left, vendor);
-            credentials = bitnami::take_users(&given, &mut left, jaas_file.is_some(), &mut settings)?;
-            bitnami::take_certificates(&given, &mut left, image, &mut settings)?;
+            let given = combined(&of_files, &remaining, vendor);
+            credentials = bitnami::take_users(&given, &mut remaining, jaas_file.is_some(), &mut settings)?;
+            bitnami::take_certificates(&given, &mut remaining, image, &mut settings)?;
         }
-        combined(&of_files, &left, vendor).entries().for_each(|(key, value)| settings.set(key, value, None));
-        notes.splice(..0, variables::note_unused(&Properties::of_variables("the environment", left)));
+        combined(&of_files, &remaining, vendor)
+            .entries()
+            .for_each(|(key, value)| settings.set(key, value, None));
+        notes.splice(..0, variables::note_unused(&Properties::of_variables("the environment", remaining)));
 
+        // With a mounted Docker socket, wurstmeister's image would ask Docker for the port to advertise.
         let has_port =
             variables.keys().any(|name| name.ends_with("_LISTENERS") || name == "KAFKA_ADVERTISED_PORT");
         if !has_port
@@ -172,17 +178,15 @@ impl Container {
         };
 
         let brokers = nodes::apply(&self.settings, existing.as_ref(), &mut spec, &mut self.notes)?;
-        let declared = (has_declared_nodes || brokers > 1).then_some(brokers);
-        if let Some(evidence) = peers::evidence(&self.settings, self.vendor, declared) {
+        let declared_brokers = (has_declared_nodes || brokers > 1).then_some(brokers);
+        if let Some(evidence) = peers::evidence(&self.settings, self.vendor, declared_brokers) {
             return Err(peers::refusal(evidence, &self.settings, &self.variables));
         }
         volume::check(root, &cluster_dir)?;
-        self.notes.extend(peers::note(&self.settings, declared));
+        self.notes.extend(peers::note(&self.settings, declared_brokers));
 
-        if !self.settings.is_kraft()
-            && self.settings.get("zookeeper.connect").is_some()
-            && self.settings.get(ZOOKEEPER_COMPATIBLE).is_none()
-        {
+        let expects_zookeeper = !self.settings.is_kraft() && self.settings.get("zookeeper.connect").is_some();
+        if expects_zookeeper && self.settings.get(ZOOKEEPER_COMPATIBLE).is_none() {
             self.settings.set(ZOOKEEPER_COMPATIBLE, "true", None);
         }
         self.notes.extend(raise_segment_size(&mut self.settings));
@@ -194,11 +198,12 @@ impl Container {
             logins::apply_jaas_file(&mut self.settings, &path)?;
         }
 
-        let logins = logins::remove_scram_logins(&mut self.settings);
+        // The settings that are left and that a dev cluster can use become the properties of its nodes.
+        let login_keys = logins::remove_scram_logins(&mut self.settings);
         OPTIONS.iter().for_each(|key| self.settings.remove(key));
-        let is_own = |key: &str| key.starts_with("metadata.") && is_deployment_property(key);
-        let settings = ForeignSettings::sort(&self.settings, is_own)?;
-        let inert = without_effect(&settings.properties).chain(logins.iter().map(String::as_str));
+        let is_skipped = |key: &str| key.starts_with("metadata.") && is_deployment_property(key);
+        let settings = ForeignSettings::sort(&self.settings, is_skipped)?;
+        let inert = without_effect(&settings.properties).chain(login_keys.iter().map(String::as_str));
         self.notes.splice(..0, skipped("they have no effect here", inert));
         // Properties of the options stay even if they were skipped, so that the start rejects them.
         spec.properties.extend(settings.properties.clone());

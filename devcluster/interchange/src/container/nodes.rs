@@ -18,15 +18,16 @@ pub(super) fn apply(
 ) -> Result<u32, InterchangeError> {
     let configured_id = node_id(settings)?;
     let first_id = if spec.node_ids.is_empty() { configured_id } else { None };
-    let present: Vec<i32> = existing.iter().flat_map(|state| state.brokers()).map(|node| node.id).collect();
-    let count = spec.nodes.unwrap_or(spec.node_ids.len().max(present.len()).max(1) as u32);
+    let existing_ids: Vec<i32> =
+        existing.iter().flat_map(|state| state.brokers()).map(|node| node.id).collect();
+    let count = spec.nodes.unwrap_or(spec.node_ids.len().max(existing_ids.len()).max(1) as u32);
     spec.nodes = Some(count);
 
     match first_id {
         Some(id) if existing.is_none() => spec.node_ids = (id..=i32::MAX).take(count as usize).collect(),
-        Some(id) if !present.contains(&id) => {
+        Some(id) if !existing_ids.contains(&id) => {
             return Err(InterchangeError::refused(
-                format!("the node id is {id}, but the data belongs to {}", named("broker", present)),
+                format!("the node id is {id}, but the data belongs to {}", named("broker", existing_ids)),
                 "change the id back, or mount an empty volume",
             ));
         }

@@ -91,8 +91,9 @@ pub(super) fn note(settings: &Properties, declared: Option<u32>) -> Option<Strin
     ))
 }
 
-/// Returns the refusal, with a service that has the variables of this container.
+/// Returns the refusal, with a Compose service for the whole cluster that has the variables of this container.
 pub(super) fn refusal(evidence: String, settings: &Properties, variables: &Variables) -> InterchangeError {
+    // The suggested cluster has enough brokers for the configured replication factors.
     let factors =
         [OFFSETS_FACTOR, "default.replication.factor"].map(|key| number(settings, key).unwrap_or(0));
     let brokers = factors.into_iter().fold(USUAL_BROKERS, u32::max).min(kr_devcluster::MAX_NODES);
@@ -126,6 +127,7 @@ pub(super) fn refusal(evidence: String, settings: &Properties, variables: &Varia
         service += &if is_secret {
             format!("      {name}: # copy the value from your file\n")
         } else {
+            // Compose reads `$$` as `$`, and a JSON string is a valid YAML string.
             format!("      {name}: {}\n", serde_json::Value::from(value.replace('$', "$$")))
         };
     }

@@ -28,7 +28,7 @@ const SECRETS: &str = "/etc/kafka/secrets";
 /// Name of the config with the options of `kafka-storage.sh format`, which contain passwords.
 const FORMAT_OPTIONS: &str = "format-options";
 
-/// Writes the export.
+/// Writes `compose.yaml` and the cluster file, and returns them with the commands that use them.
 pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     let mut exported = source.begin();
     let passwords = source.scram_passwords()?;
@@ -37,7 +37,8 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
         .warnings
         .extend(warning.map(|warning| format!("{warning}; the cluster file needs the password itself")));
 
-    let settings = NodeSettings::new(source, Network::Containers, false);
+    let keeps_metadata = false;
+    let settings = NodeSettings::new(source, Network::Containers, keeps_metadata);
     let mut services = Map::new();
     let mut volumes = Map::new();
     let mut configs = Map::new();
@@ -47,7 +48,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     for node in &source.state.nodes {
         let count = node.log_dir_names(source.state.log_dirs).len();
         let log_dirs: Vec<String> = (1..=count).map(|number| format!("{DATA}/{number}")).collect();
-        let quorum = match &voters {
+        let quorum_option = match &voters {
             Some(voters) if source.log.voters.contains(&NodeId(node.id)) => {
                 format!(" --initial-controllers {voters}")
             }
@@ -56,7 +57,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
         };
         services.insert(
             node.dir_name(),
-            service(source, node, settings.of(node, &log_dirs), &quorum, &mut configs)?,
+            service(source, node, settings.of(node, &log_dirs), &quorum_option, &mut configs)?,
         );
         volumes.insert(node.dir_name(), json!({}));
     }
@@ -91,9 +92,10 @@ fn service(
     configs: &mut Map<String, Value>,
 ) -> Result<Value, InterchangeError> {
     let properties = format!("{}.properties", node.dir_name());
-    let mut names = vec![properties.clone(), FORMAT_OPTIONS.to_owned()];
+    let mut config_names = vec![properties.clone(), FORMAT_OPTIONS.to_owned()];
     let mut mounts = vec![json!(format!("{}:{DATA}", node.dir_name()))];
 
+    // Files in the security directory of the export become inline configs. Other files are mounted from the host.
     let names_file = |key: &str| key.ends_with("store.location") || key.ends_with(KEY_SET_URL);
     for (_, value) in settings.iter_mut().filter(|(key, _)| names_file(key)) {
         let path = value.strip_prefix("file://").or(value.strip_prefix("file:")).unwrap_or(value).to_owned();
@@ -111,8 +113,8 @@ fn service(
             kr_text::file::read(Path::new(&path)).map_err(InterchangeError::at("read", Path::new(&path)))?;
         configs.insert(name.clone(), inline(&content));
         *value = value.replace(&path, &format!("{SECRETS}/{name}"));
-        if !names.contains(&name) {
-            names.push(name);
+        if !config_names.contains(&name) {
+            config_names.push(name);
         }
     }
     configs.insert(properties.clone(), inline(&to_text(&settings)));
@@ -123,7 +125,8 @@ fn service(
     );
     let ports = node.listener_ports.values().chain([&node.broker_port]).filter(|port| **port != 0);
     let ports: Vec<String> = ports.map(|port| format!("127.0.0.1:{port}:{port}")).collect();
-    let files = names.iter().map(|name| json!({ "source": name, "target": format!("{SECRETS}/{name}") }));
+    let files =
+        config_names.iter().map(|name| json!({ "source": name, "target": format!("{SECRETS}/{name}") }));
 
     let mut service = json!({ "image": IMAGE, "command": ["sh", "-c", script] });
     if let Some(option) = java_option(&settings) {

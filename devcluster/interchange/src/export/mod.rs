@@ -42,6 +42,7 @@ pub fn export(
     target: &Path,
     transfer: &Transfer,
 ) -> Result<Exported, InterchangeError> {
+    // The lock keeps the cluster from running while its data is copied.
     let _lock = match format {
         ExportFormat::PropertiesWithData => {
             let lock = cluster_dir.lock().map_err(InterchangeError::at("lock", cluster_dir.dir()))?;

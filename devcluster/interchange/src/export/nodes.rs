@@ -128,6 +128,7 @@ impl<'a> NodeSettings<'a> {
         (first..=u16::MAX).chain(CONTAINER_PORT..first).filter(is_free).nth(index).unwrap_or_default()
     }
 
+    /// Sets the listeners of a node: their bound and advertised addresses, their protocols, and those that nodes use.
     fn set_listeners(&self, settings: &mut Settings, node: &NodeState) {
         let listeners = &self.source.listeners;
         let bound_host = if self.network == Network::Loopback { LOOPBACK } else { "0.0.0.0" };
@@ -156,13 +157,13 @@ impl<'a> NodeSettings<'a> {
         let public = own.iter().map(|(name, _, address)| format!("{name}://{address}"));
         set(settings, "advertised.listeners", public.collect::<Vec<_>>().join(","));
 
-        let inner = if self.password.is_some() {
+        let between_nodes = if self.password.is_some() {
             SecurityProtocol::SaslPlaintext
         } else {
             SecurityProtocol::Plaintext
         };
         let protocols = listeners.brokers.iter().map(|listener| (&listener.name, listener.protocol));
-        let protocols = protocols.chain(self.inner_listeners().map(|name| (name, inner)));
+        let protocols = protocols.chain(self.inner_listeners().map(|name| (name, between_nodes)));
         let protocols = protocols.map(|(name, protocol)| format!("{name}:{}", protocol.name()));
         set(settings, "listener.security.protocol.map", protocols.collect::<Vec<_>>().join(","));
 
@@ -172,6 +173,7 @@ impl<'a> NodeSettings<'a> {
             "inter.broker.listener.name",
             self.replication.as_ref().unwrap_or(&listeners.brokers[0].name),
         );
+        // Kafka does not accept it together with `inter.broker.listener.name`.
         settings.remove("security.inter.broker.protocol");
     }
 

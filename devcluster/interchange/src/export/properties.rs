@@ -90,6 +90,7 @@ fn write_bootstrap(source: &Source<'_>) -> Result<(), InterchangeError> {
         create_dir(&dir)?;
         write_file(&dir.join(layout::BOOTSTRAP_CHECKPOINT), snapshot::write(&records, LeaderEpoch(0), 0))?;
 
+        // A voter learns the first voters from a snapshot at offset 0.
         if let Some(voters) = &voters
             && source.log.voters.contains(&NodeId(node.id))
         {

@@ -59,7 +59,7 @@ const ACCEPTED: [&str; 10] = [
     "ssl.protocol",
 ];
 
-/// Writes the export.
+/// Writes the resources and the cluster file, and returns them with the command that applies the resources.
 pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     let mut exported = source.begin();
     let name = resource_name(&source.state.name, CLUSTER_NAME_MAX);
@@ -78,12 +78,14 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     }
 
     let listeners = listeners(source, &settings);
-    let has = |kind: &str| listeners.iter().any(|listener| listener["authentication"]["type"] == kind);
-    let logins = Logins { has_certificates: has("tls"), has_scram: has("scram-sha-512") };
+    let uses_login = |kind: &str| listeners.iter().any(|listener| listener["authentication"]["type"] == kind);
+    let logins = Logins { has_certificates: uses_login("tls"), has_scram: uses_login("scram-sha-512") };
+
     let mut cluster = node_pools(source, &name);
     let kafka = kafka(source, &settings, listeners, logins, &mut exported.warnings);
     let operators = json!({ "topicOperator": {}, "userOperator": {} });
     cluster.push(resource("Kafka", &name, None, json!({ "kafka": kafka, "entityOperator": operators })));
+
     let manifest = cluster_file::manifest(source.image());
     let users = users(source, &manifest, &name, logins, &mut exported.warnings)?;
 
@@ -112,6 +114,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
         exported.warnings.push(warning.to_owned());
     }
 
+    // Reading the source has written certificates and client files, which are of no use with Strimzi.
     if source.security().exists() {
         fs::remove_dir_all(source.security()).map_err(InterchangeError::at("delete", &source.security()))?;
     }
@@ -173,17 +176,20 @@ fn kafka(
     }
 
     let mut config = Map::new();
-    let mut reserved = Vec::new();
+    let mut left_out = Vec::new();
     for (key, value) in settings {
         let starts_with = |starts: &[&str]| starts.iter().any(|start| key.starts_with(start));
-        if ACCEPTED.contains(&key.as_str()) || !(starts_with(&TRANSLATED) || starts_with(&RESERVED)) {
+        let is_translated = starts_with(&TRANSLATED);
+        let is_allowed = ACCEPTED.contains(&key.as_str()) || !(is_translated || starts_with(&RESERVED));
+        let is_set_by_user = source.state.properties.contains_key(key);
+        if is_allowed {
             config.insert(key.clone(), config_value(value));
-        } else if !starts_with(&TRANSLATED) && source.state.properties.contains_key(key) {
-            reserved.push(key);
+        } else if !is_translated && is_set_by_user {
+            left_out.push(key);
         }
     }
-    if !reserved.is_empty() {
-        warnings.push(format!("the resources leave out the {}", named("broker setting", reserved)));
+    if !left_out.is_empty() {
+        warnings.push(format!("the resources leave out the {}", named("broker setting", left_out)));
     }
     kafka["config"] = Value::Object(config);
     kafka

@@ -73,7 +73,7 @@ pub(super) fn is_resource_name(name: &str) -> bool {
     name.len() <= NAME_MAX && name.split('.').all(is_label)
 }
 
-/// Returns the resources for all users.
+/// Returns a `KafkaUser` for each user, and a Secret for each known SCRAM password. Warns of what is left out.
 pub(super) fn users(
     source: &Source<'_>,
     manifest: &Manifest,
@@ -82,6 +82,7 @@ pub(super) fn users(
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Value>, InterchangeError> {
     let mut users = permissions(manifest, logins, warnings);
+    // The generated users have client certificates, so they are included only if a listener accepts those.
     let mut generated = SecurityDir::of(source.cluster_dir).users()?;
     if !logins.has_certificates {
         generated.clear();
@@ -153,6 +154,7 @@ fn permissions(
 
     let mut other_quotas = 0_usize;
     for (entity, values) in manifest.quotas.iter().flatten() {
+        // A `KafkaUser` has only the quotas of one named user, without a client id.
         let name = if entity.0.len() == 1 { entity.0.get("user").and_then(Option::as_deref) } else { None };
         match name.and_then(|name| user_of(&mut users, name, logins)) {
             Some(user) => user.quotas.extend(values.iter().filter_map(|(key, value)| quota(key, *value))),

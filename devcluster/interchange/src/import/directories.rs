@@ -70,6 +70,8 @@ impl Directories {
         }
     }
 
+    /// Adds a log directory to those of its node. Refuses one that is in use, has no KRaft identity, belongs to another
+    /// cluster, or is a second version of a directory that was added before.
     fn add(&mut self, path: &Path) -> Result<(), InterchangeError> {
         let shown = path.display();
         if is_locked(path) {
@@ -108,6 +110,7 @@ impl Directories {
         self.cluster_id = cluster_id;
 
         let has_metadata = |dir: &Path| dir.join(layout::METADATA_DIR).exists();
+        // A node has only one metadata log.
         let is_same = |other: &&SourceDir| {
             (id.is_some() && other.id == id) || (has_metadata(path) && has_metadata(&other.content.path))
         };

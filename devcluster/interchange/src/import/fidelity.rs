@@ -56,34 +56,36 @@ pub(super) fn differences(
     }
 
     let is_absent = |id: &NodeId| !directories.by_node.contains_key(id);
-    let voters: Vec<NodeId> = log.voters.iter().copied().filter(is_absent).collect();
-    if !voters.is_empty() {
-        let effect = if voters.len() * 2 < log.voters.len() {
+    let absent_voters: Vec<NodeId> = log.voters.iter().copied().filter(is_absent).collect();
+    if !absent_voters.is_empty() {
+        // Every committed record is on at least one voter of a majority.
+        let has_majority = absent_voters.len() * 2 < log.voters.len();
+        let effect = if has_majority {
             "the quorum is smaller"
         } else {
             "the latest changes of the metadata may be missing"
         };
-        found.push(format!("there is no directory of {}, so {effect}", named("controller", &voters)));
+        found.push(format!("there is no directory of {}, so {effect}", named("controller", &absent_voters)));
     }
 
     let replicas =
         image.topics().flat_map(|topic| topic.partitions.values()).flat_map(|partition| &partition.replicas);
-    let brokers: BTreeSet<NodeId> = replicas.copied().filter(is_absent).collect();
-    if !brokers.is_empty() {
+    let absent_brokers: BTreeSet<NodeId> = replicas.copied().filter(is_absent).collect();
+    if !absent_brokers.is_empty() {
         found.push(format!(
             "there is no directory of {}, so some replicas stay offline",
-            named("broker", brokers)
+            named("broker", absent_brokers)
         ));
     }
 
     for broker in image.brokers() {
         let Some(given) = directories.by_node.get(&broker.id) else { continue };
-        let missing: Vec<_> =
+        let absent_dirs: Vec<_> =
             broker.directories.iter().filter(|id| given.iter().all(|dir| dir.id != Some(**id))).collect();
-        if !missing.is_empty() {
-            let missing = named("directory id", missing);
+        if !absent_dirs.is_empty() {
+            let absent_dirs = named("directory id", absent_dirs);
             found.push(format!(
-                "broker {} lacks the log {missing}, so it loses the replicas there",
+                "broker {} lacks the log {absent_dirs}, so it loses the replicas there",
                 broker.id
             ));
         }

@@ -82,13 +82,13 @@ impl Import {
     pub fn run(self, transfer: &Transfer) -> Result<Vec<String>, InterchangeError> {
         let Self { directories, log, adoption, differences: mut warnings, missing } = self;
         let nodes = &adoption.state().nodes;
-        let pairs: Vec<(&LogDir, PathBuf)> = nodes
+        let sources_and_targets: Vec<(&LogDir, PathBuf)> = nodes
             .iter()
             .flat_map(|node| {
                 data_dirs(&directories, &log, NodeId(node.id)).into_iter().zip(adoption.log_dirs(node))
             })
             .collect();
-        copy_log_dirs(&pairs, transfer)?;
+        copy_log_dirs(&sources_and_targets, transfer)?;
 
         let mut detached = DetachedLog::new(&log, adoption.state());
         detached.append(missing.changes);
@@ -99,13 +99,14 @@ impl Import {
             ));
         }
 
-        let mut kept = BTreeSet::new();
+        // Generated credentials do not replace those of an imported user, except for the administrator.
+        let mut kept_users = BTreeSet::new();
         for record in adoption.prepare_security()? {
             match &record {
                 MetadataRecord::UserScramCredential(user)
                     if user.name != ADMIN && has_user(&log, &user.name) =>
                 {
-                    kept.insert(user.name.clone());
+                    kept_users.insert(user.name.clone());
                 }
                 _ => detached.append([record]),
             }
@@ -113,7 +114,7 @@ impl Import {
         detached.write(|node| adoption.log_dirs(node).remove(0))?;
         adoption.finish()?;
 
-        warnings.extend(kept.iter().map(|user| {
+        warnings.extend(kept_users.iter().map(|user| {
             format!("the user \"{user}\" keeps the original password, so the generated client files do not work for it")
         }));
         let dropped: BTreeSet<&String> = machine_configs(&log.image).map(|(_, key, _)| key).collect();
@@ -169,8 +170,8 @@ fn nodes(directories: &Directories, log: &MetadataLog) -> Result<AdoptedNodes, I
         let dirs = data_dirs(directories, log, *id);
         let broker = log.image.broker(*id);
         let is_broker = broker.is_some() || dirs.iter().any(|dir| !dir.partitions.is_empty());
-        let is_observer = log.has_dynamic_quorum && log.image.controller(*id).is_some();
-        let roles = match (is_broker, log.voters.contains(id) || is_observer) {
+        let is_dynamic_controller = log.has_dynamic_quorum && log.image.controller(*id).is_some();
+        let roles = match (is_broker, log.voters.contains(id) || is_dynamic_controller) {
             (true, true) => Roles::Combined,
             (true, false) => Roles::Broker,
             (false, true) => Roles::Controller,

@@ -28,7 +28,8 @@ pub(super) struct MissingReplicas {
 }
 
 impl MissingReplicas {
-    /// Compares the partitions in the metadata with the directories.
+    /// Compares the partitions in the metadata with the directories. If a replica without files could be elected, prepares
+    /// a record that leaves only replicas with files in the ISR.
     pub(super) fn find(image: &Image, directories: &Directories) -> Self {
         let stored = stored_replicas(directories);
         let has_elr = image.metadata_version() >= Some(gate::ELR);
@@ -37,7 +38,7 @@ impl MissingReplicas {
             for (index, partition) in &topic.partitions {
                 let name = layout::partition_dir(&topic.name, *index);
                 let is_stored = |broker: &NodeId| stored.contains(&(*broker, Path::new(&name)));
-                let Some(first) = partition.replicas.iter().copied().find(is_stored) else {
+                let Some(first_stored) = partition.replicas.iter().copied().find(is_stored) else {
                     missing.lost.push(name);
                     continue;
                 };
@@ -52,7 +53,7 @@ impl MissingReplicas {
 
                 let mut isr: Vec<NodeId> = electable.into_iter().filter(is_stored).collect();
                 if isr.is_empty() {
-                    isr.push(first);
+                    isr.push(first_stored);
                     missing.outdated.push(name);
                 } else {
                     missing.recoverable.push(name);

@@ -105,15 +105,19 @@ impl Snapshot {
             &dirs.iter().map(|(_, dir, target)| (dir, target.clone())).collect::<Vec<_>>(),
             transfer,
         )?;
-        dirs.iter().try_for_each(|(node, _, target)| identify(adoption.state(), node, target).map(drop))?;
+        // The copies get the cluster id of the new cluster.
+        for (node, _, target) in &dirs {
+            identify(adoption.state(), node, target)?;
+        }
 
         let mut detached = DetachedLog::new(&log, adoption.state());
-        // The copy runs on the same machine, so these configs stay, with the paths of its own directory.
-        let old = self.info.origin.join("");
-        let new = adoption.dir().join("");
+        // The copy runs on the same machine, so these configs stay, with the paths of its own directory. Joining an empty
+        // path adds a trailing slash, so that only whole directory names match.
+        let old_dir = self.info.origin.join("");
+        let new_dir = adoption.dir().join("");
         let kept = machine_configs(&log.image).filter(|(_, key, _)| !ADDRESS_CONFIGS.contains(&key.as_str()));
         detached.append(kept.map(|(broker, key, value)| {
-            let value = Some(value.replace(&*old.to_string_lossy(), &new.to_string_lossy()));
+            let value = Some(value.replace(&*old_dir.to_string_lossy(), &new_dir.to_string_lossy()));
             let resource_type = ResourceType::Broker.to_wire();
             ConfigRecord { resource_type, resource_name: broker.to_owned(), name: key.clone(), value }.into()
         }));

@@ -20,7 +20,7 @@ pub(super) fn close_logs(dir: &Path, partitions: &[String], now: Now) -> Result<
     }
 
     let disk: Arc<dyn Disk> = Arc::new(RealDisk::default());
-    let points =
+    let recovery_points =
         checkpoint::read_offsets(&*disk, &dir.join(layout::RECOVERY_POINT_CHECKPOINT)).unwrap_or_default();
     for name in partitions {
         let path = dir.join(name);
@@ -30,6 +30,7 @@ pub(super) fn close_logs(dir: &Path, partitions: &[String], now: Now) -> Result<
             continue;
         };
 
+        // Opening the log as unclean recovers it.
         let (log, _) = Log::open(OpenLog {
             disk: Arc::clone(&disk),
             dir: path,
@@ -38,7 +39,7 @@ pub(super) fn close_logs(dir: &Path, partitions: &[String], now: Now) -> Result<
             config: LogConfig { cleanup: CleanupPolicy::COMPACT, ..LogConfig::default() },
             tail: TailCache::new(0, 0),
             clean: false,
-            recovery_point: points
+            recovery_point: recovery_points
                 .get(&(partition.topic, partition.partition))
                 .copied()
                 .unwrap_or(Offset::ZERO),
