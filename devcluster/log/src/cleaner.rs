@@ -236,6 +236,8 @@ impl Cleaning {
         self.phase = Phase::Copy { waiting, current: None };
     }
 
+    /// Copies the records that compaction keeps from the next piece of a group of segments. Starts the next group if there
+    /// is no current one, and completes a group at its end.
     fn copy(&mut self) -> Result<CleaningStep, LogError> {
         let Phase::Copy { waiting, current } = &mut self.phase else { unreachable!("the phase is Copy") };
         let copying = match current {

@@ -69,10 +69,12 @@ impl BatchReader {
     pub fn next_batch(&mut self) -> Result<Option<FileBatch>, InspectError> {
         let mut bytes = Vec::with_capacity(PREFIX_BYTES);
         self.file.by_ref().take(PREFIX_BYTES as u64).read_to_end(&mut bytes)?;
+        // The batches end with the file, or where its preallocated zeros begin.
         if is_zero(&bytes) {
             return self.skip_zeros(bytes.len()).map(|()| None);
         }
 
+        // Base offset (8 bytes), length (4), leader epoch or checksum (4), and the magic byte with the format.
         let [_, _, _, _, _, _, _, _, a, b, c, d, _, _, _, _, format] = bytes[..] else {
             return Err(self.damaged("the file ends inside a batch"));
         };

@@ -46,6 +46,7 @@ impl MetaProperties {
         disk.replace(&path, self.to_text().as_bytes()).at("write", &path)
     }
 
+    /// Parses the file. Version 0 has the node id in `broker.id`. Version 1 has it in `node.id`, and requires both ids.
     fn parse(text: &str) -> Result<Self, String> {
         let mut found = Self { version: 0, cluster_id: None, node_id: None, directory_id: None };
         let mut broker_id = None;

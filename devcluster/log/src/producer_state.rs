@@ -198,6 +198,7 @@ impl ProducerState {
         origin: Origin,
     ) -> Result<Checked, AppendError> {
         let Some(id) = header.producer_id else { return Ok(Checked::New) };
+        // A producer without state may start with any epoch and sequence number.
         let Some(producer) = self.producers.get(&id) else { return Ok(Checked::New) };
 
         if effect == ProducerEffect::Data

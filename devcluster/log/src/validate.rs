@@ -59,7 +59,8 @@ impl Valid {
     }
 }
 
-/// Validates a batch that a leader appends.
+/// Validates a batch that a leader appends. Recompresses it if the topic requires another codec. The size limits apply
+/// to the result.
 pub(crate) fn validate(
     bytes: &[u8],
     origin: Origin,

@@ -132,6 +132,8 @@ impl Filter {
         })
     }
 
+    /// Decides which records of a batch are kept, and sets its delete horizon if it needs one. With `keep_empty`, a batch
+    /// that loses all its records is kept as an empty batch.
     fn select(
         &self,
         batch: &Batch<'_>,
@@ -140,6 +142,7 @@ impl Filter {
         keep_empty: bool,
     ) -> Result<Kept, BatchError> {
         let header = &batch.header;
+        // The count in the header is not verified yet, so the reserved memory is limited.
         let mut stays = Vec::with_capacity(usize::try_from(header.count).unwrap_or(0).min(1 << 16));
         let mut has_tombstones = false;
         for (index, record) in payload.records().enumerate() {
@@ -156,6 +159,7 @@ impl Filter {
 
         if !stays.contains(&true) {
             return Ok(match keep_empty {
+                // The batch was empty before, so it need not be rewritten.
                 true if stays.is_empty() => Kept::All,
                 true => Kept::Some(batch::emptied(batch)),
                 false => Kept::Nothing,

@@ -49,6 +49,7 @@ impl Log {
         origin: Origin,
         now: Now,
     ) -> Result<Appended, AppendError> {
+        // The quorum assigns offsets and epochs itself, and has no producers.
         if origin == Origin::Raft {
             let header = validate_placed(batch, self.end)?;
             let incoming = Incoming { range: 0..batch.len(), header, effect: ProducerEffect::Nothing };
@@ -61,6 +62,7 @@ impl Log {
         let log_append_time = self.config.timestamp_type == TimestampType::LogAppendTime;
 
         let checked = match self.producers.check(&valid.header, effect, origin) {
+            // The batch may be the retry of one that is older than those in the producer state.
             Err(error @ AppendError::OutOfOrderSequence { found, last, .. }) if found <= last => {
                 self.find_older(&valid.header).ok_or(error)?
             }
@@ -166,6 +168,7 @@ impl Log {
 
         let start = self.start;
         match incoming.first().map(|first| first.header.base_offset) {
+            // The log start offset is inside the first batch: the log restarts at that batch, then gets its start back.
             Some(base) if base < start => {
                 self.truncate_fully_and_start_at(base)?;
                 let appended = self.append_placed(batches, &incoming, now)?;
@@ -174,6 +177,7 @@ impl Log {
             }
             _ => {
                 let appended = self.append_placed(batches, &incoming, now);
+                // A follower's records are rarely read, so large appends are not kept in the cache.
                 if batches.len() > CACHED_COPY_BYTES {
                     self.tail.clear();
                 }
@@ -189,7 +193,8 @@ impl Log {
         is_empty && is_inside && !mutants::planted(Mutant::BatchAroundLogStartRefused)
     }
 
-    /// Appends adjacent batches in `bytes`, with one write per segment.
+    /// Appends adjacent batches in `bytes`, with one write per segment. Rolls full segments, updates the epochs, the
+    /// producer state and the cache, and flushes if `flush.messages` is reached.
     fn append_placed(
         &mut self,
         bytes: &Bytes,

@@ -84,18 +84,22 @@ impl Log {
     pub fn dirt(&self, last_stable: Offset, now: Now) -> Result<Dirt, LogError> {
         let cleaned_to = self.cleaned.to.filter(|offset| (self.start..=self.end).contains(offset));
         let first_dirty = cleaned_to.unwrap_or(self.start);
+
+        // These are indexes of segments. The cleanable ones are `dirty..end`.
         let active = self.segments.len() - 1;
         let mut end = self.segment_of(last_stable).min(active);
         let dirty = self.segment_of(first_dirty).min(end);
 
-        let oldest_ms = |lag: std::time::Duration| {
+        let timestamp_ago = |lag: std::time::Duration| {
             let lag = i64::try_from(lag.as_millis()).unwrap_or(i64::MAX);
             now.wall_ms.saturating_sub(lag)
         };
+        // Compaction stops at the first segment with a record that is younger than `min.compaction.lag.ms`.
         if !self.config.min_compaction_lag.is_zero() {
-            let newest = oldest_ms(self.config.min_compaction_lag);
+            let young_after = timestamp_ago(self.config.min_compaction_lag);
             for at in dirty..end {
-                if self.segments[at].largest(&self.dir)?.is_some_and(|(timestamp, _)| timestamp > newest) {
+                if self.segments[at].largest(&self.dir)?.is_some_and(|(timestamp, _)| timestamp > young_after)
+                {
                     end = at;
                     break;
                 }
@@ -104,20 +108,22 @@ impl Log {
 
         let mut is_overdue = false;
         if self.config.max_compaction_lag != std::time::Duration::MAX {
-            let oldest = oldest_ms(self.config.max_compaction_lag);
+            let overdue_before = timestamp_ago(self.config.max_compaction_lag);
             for segment in &self.segments[dirty..active] {
-                let first = segment.find(&self.dir, segment.base)?.map(|(_, header)| header.max_timestamp);
-                is_overdue |= first.is_some_and(|first| first > 0 && first < oldest);
+                let first_timestamp =
+                    segment.find(&self.dir, segment.base)?.map(|(_, header)| header.max_timestamp);
+                is_overdue |=
+                    first_timestamp.is_some_and(|timestamp| timestamp > 0 && timestamp < overdue_before);
             }
         }
 
         let bytes = |segments: &[Segment]| segments.iter().map(Segment::size).sum();
         let first_uncleanable = self.segments[end].base;
-        let clean = self.segments.partition_point(|segment| segment.base < first_dirty);
+        let clean_segments = self.segments.partition_point(|segment| segment.base < first_dirty);
         Ok(Dirt {
             first_dirty,
             first_uncleanable: first_uncleanable.max(first_dirty),
-            clean_bytes: bytes(&self.segments[..clean]),
+            clean_bytes: bytes(&self.segments[..clean_segments]),
             cleanable_bytes: if first_uncleanable > first_dirty {
                 bytes(&self.segments[dirty..end])
             } else {

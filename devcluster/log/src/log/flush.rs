@@ -19,6 +19,7 @@ impl Log {
     /// The files must be synced in order, then [`Log::flushed`] must be called. A request may be dropped, because the
     /// next one contains the same files.
     pub fn unflushed(&mut self) -> Result<Option<FlushRequest>, LogError> {
+        // `names` counts the changes of file names in the directory. `made` is false until the directory exists.
         let names_synced = self.names == self.names_synced;
         if !self.made || (self.recovery_point >= self.end && names_synced) {
             return Ok(None);
@@ -28,11 +29,11 @@ impl Log {
         // A segment gets its index files when it is closed, which can be after all its records were flushed.
         let from =
             self.segments.partition_point(|segment| segment.base < self.recovery_point).saturating_sub(1);
-        let last = self.segments.len() - 1;
+        let active = self.segments.len() - 1;
         for (at, segment) in self.segments.iter_mut().enumerate().skip(from) {
             segment.create(&self.dir)?;
             files.push(Arc::clone(segment.file(&self.dir)?));
-            if at < last {
+            if at < active {
                 self.dir.push_existing(segment.base, FileKind::OffsetIndex, &mut files);
                 self.dir.push_existing(segment.base, FileKind::TimeIndex, &mut files);
                 self.dir.push_existing(segment.base, FileKind::TransactionIndex, &mut files);
@@ -43,6 +44,7 @@ impl Log {
         if let Some(epochs) = self.epochs_to_save() {
             files.push(Arc::new(epochs));
         }
+        // New names are durable only after their directory is synced, and the directory itself after its parent.
         if !names_synced {
             if let Ok(file) = self.dir.disk.open(&self.dir.path.join(PARTITION_METADATA), false) {
                 files.push(file);

@@ -45,6 +45,7 @@ impl Log {
         Ok(Self::open_found(open, None)?.0)
     }
 
+    /// Opens a log from the content of its directory. `found` is `None` if the directory does not exist.
     fn open_found(open: OpenLog, found: Option<DirContent>) -> Result<(Self, Recovered), LogError> {
         let mut dir = Dir { disk: open.disk, path: open.dir };
         dir.path.shrink_to_fit();
@@ -79,16 +80,19 @@ impl Log {
         };
 
         if exists {
+            // The directory may still lack the file with the topic id.
             log.make_dir()?;
         }
         let recovered = log.load(&found, open.clean, repaired)?;
         // Without a directory, the checkpoint belongs to an earlier log with the same name.
         let log_start = if exists { open.log_start } else { None };
-        log.finish_opening(open.clean && recovered == Recovered::default(), log_start)?;
+        let is_intact = open.clean && recovered == Recovered::default();
+        log.finish_opening(is_intact, log_start)?;
         Ok((log, recovered))
     }
 
-    /// Loads the segments, epochs and producer state.
+    /// Loads the segments, epochs and producer state. Segments that are flushed and indexed are trusted, and the batches of
+    /// the others are checked. `clean` is true after a clean shutdown. `repaired` has the files that were repaired so far.
     fn load(
         &mut self,
         found: &DirContent,
@@ -96,15 +100,15 @@ impl Log {
         mut repaired: Vec<PathBuf>,
     ) -> Result<Recovered, LogError> {
         let segments: Vec<(Offset, u64)> = found.logs.iter().map(|(base, size)| (*base, *size)).collect();
-        let unindexed =
+        let first_unindexed =
             segments.iter().position(|(base, _)| !found.indexed.contains(base)).unwrap_or(segments.len());
         let first_unchecked = if clean {
-            unindexed
+            first_unindexed
         } else {
             // If the recovery point is the base offset of a segment, the indexes of the segment before it may have been
             // written after the flush.
-            let unflushed = segments.partition_point(|(base, _)| *base < self.recovery_point);
-            unflushed.saturating_sub(1).min(unindexed)
+            let first_unflushed = segments.partition_point(|(base, _)| *base < self.recovery_point);
+            first_unflushed.saturating_sub(1).min(first_unindexed)
         };
         let (trusted, mut unchecked) = segments.split_at(first_unchecked);
 
@@ -114,6 +118,8 @@ impl Log {
             self.segments.push(Segment::sealed(*base, next, *size, self.seen.wall_ms));
         }
 
+        // If all segments are trusted, the last one is loaded again as the active one. If its file does not end with a valid
+        // batch, it is checked after all.
         if unchecked.is_empty()
             && let Some((base, size)) = trusted.last()
         {
@@ -131,14 +137,15 @@ impl Log {
         Ok(Recovered { repaired, ..self.check(unchecked)? })
     }
 
-    /// Checks the last segments of the log. Removes invalid batches and all data after them.
+    /// Checks the last segments of the log, given by base offset and size. Removes invalid batches and all data after them.
     fn check(&mut self, unchecked: &[(Offset, u64)]) -> Result<Recovered, LogError> {
         let mut recovered = Recovered::default();
         let Some((first, _)) = unchecked.first() else { return Ok(recovered) };
 
+        // The epochs and the producer state from the first of these segments on are rebuilt from the batches.
         self.epochs.truncate_from_end(*first);
-        let trusted = self.snapshots.partition_point(|offset| offset <= first);
-        let untrusted = self.snapshots.split_off(trusted);
+        let trusted_snapshots = self.snapshots.partition_point(|offset| offset <= first);
+        let untrusted_snapshots = self.snapshots.split_off(trusted_snapshots);
         self.rebuild_producers(*first)?;
         self.changed = true;
         self.epochs_file.changed();
@@ -148,7 +155,8 @@ impl Log {
             // Only compaction creates gaps, and never only at the end of a segment. Any other gap means that the end of
             // the previous segment was lost.
             let follows_gap = at > 0 && *base > self.end && !was_compacted;
-            if follows_gap || *base < self.end {
+            let overlaps = *base < self.end;
+            if follows_gap || overlaps {
                 recovered.dropped_segments = self.drop_segments(&unchecked[at..])?;
                 break;
             }
@@ -166,7 +174,7 @@ impl Log {
             }
         }
 
-        self.delete_unconfirmed_snapshots(untrusted)?;
+        self.delete_unconfirmed_snapshots(untrusted_snapshots)?;
         Ok(recovered)
     }
 
@@ -396,6 +404,7 @@ impl DirContent {
             }
         }
 
+        // The output of a cleaning is complete if its log file is a swap file. Swap indexes without one are deleted.
         for (base, size) in &swaps {
             found.swap_in(dir, (*base, *size), &swapped_indexes, &mut indexes)?;
         }
@@ -403,6 +412,7 @@ impl DirContent {
             dir.remove(&dir.leftover(*base, *kind, Leftover::Swap))?;
         }
 
+        // Indexes without a log file are deleted too.
         for (base, kind) in &indexes {
             found.has_transaction_index |= *kind == FileKind::TransactionIndex;
             if !found.logs.contains_key(base) {

@@ -99,7 +99,8 @@ impl Log {
         Ok(())
     }
 
-    /// Returns the abort markers of a segment by offset, or `None` if it has a damaged batch.
+    /// Returns the abort markers of a segment by offset, or `None` if it has a damaged batch. Applies its transactional
+    /// batches to `replay`, which carries the open transactions from one segment to the next.
     fn read_aborts(
         &self,
         base: Offset,
@@ -116,6 +117,7 @@ impl Log {
                 && let Some(producer) = header.producer_id
             {
                 let effect = if header.attributes.is_control() {
+                    // Only markers are read completely, because their record tells a commit from an abort.
                     let batch = scan.batch()?.and_then(Result::ok).filter(|batch| batch.verify_crc().is_ok());
                     let Some(Ok(effect)) = batch.map(|batch| ProducerEffect::of(&batch)) else {
                         return Ok(None);
@@ -136,8 +138,10 @@ impl Log {
             scan.pass(&header);
         }
 
+        // Only open transactions matter for the next segment.
         replay.producers.forget_ended_below(Offset(i64::MAX));
-        Ok((scan.position() == size).then_some(aborts))
+        let has_reached_end = scan.position() == size;
+        Ok(has_reached_end.then_some(aborts))
     }
 }
 

@@ -38,9 +38,8 @@ impl Segment {
         })?;
 
         let mut changed = Vec::new();
-        if end == self.size
-            && let Index::Building(index) = &mut rebuilt.index
-        {
+        let are_batches_intact = end == self.size;
+        if are_batches_intact && let Index::Building(index) = &mut rebuilt.index {
             let (new_offsets, new_times) = index.finish();
             for (kind, old, new) in
                 [(FileKind::OffsetIndex, offsets, new_offsets), (FileKind::TimeIndex, times, new_times)]
@@ -56,33 +55,34 @@ impl Segment {
 
     /// Compares the last entries of both indexes with the batches, from the one with the largest timestamp on.
     fn check_index(&self, dir: &Dir, index: &Building) -> Result<Checked, LogError> {
-        let entry = index.last_offset_entry();
+        let last_entry = index.last_offset_entry();
         let largest = index.largest();
         let from = largest.map_or(0, |largest| index.position_of(largest.relative));
 
-        let mut indexed: Option<Offset> = None;
-        let mut last: Option<BatchHeader> = None;
-        let mut latest = NO_TIMESTAMP;
+        // Last offset of the batch that the last entry of the offset index points to.
+        let mut offset_at_entry: Option<Offset> = None;
+        let mut last_header: Option<BatchHeader> = None;
+        let mut max_timestamp = NO_TIMESTAMP;
         let end = self.for_each_header(dir, u64::from(from), |position, header| {
-            if entry.is_some_and(|entry| u64::from(entry.position) == position) {
-                indexed = Some(header.last_offset());
+            if last_entry.is_some_and(|entry| u64::from(entry.position) == position) {
+                offset_at_entry = Some(header.last_offset());
             }
-            latest = latest.max(header.max_timestamp);
-            last = Some(*header);
+            max_timestamp = max_timestamp.max(header.max_timestamp);
+            last_header = Some(*header);
         })?;
 
-        let offset = |relative: u32| self.base + i64::from(relative);
-        let exists = |relative: u32| last.is_some_and(|last| offset(relative) <= last.last_offset());
+        let absolute = |relative: u32| self.base + i64::from(relative);
+        let exists = |relative: u32| last_header.is_some_and(|last| absolute(relative) <= last.last_offset());
         // Kafka may index several batches at once, with the position of the first and the offset of the last.
-        let has_offset = entry.is_none_or(|entry| {
-            exists(entry.relative) && indexed.is_some_and(|indexed| indexed <= offset(entry.relative))
+        let offset_index_matches = last_entry.is_none_or(|entry| {
+            exists(entry.relative) && offset_at_entry.is_some_and(|offset| offset <= absolute(entry.relative))
         });
-        let has_timestamp = match largest {
-            Some(largest) => exists(largest.relative) && largest.timestamp == latest,
-            None => latest == NO_TIMESTAMP,
+        let time_index_matches = match largest {
+            Some(largest) => exists(largest.relative) && largest.timestamp == max_timestamp,
+            None => max_timestamp == NO_TIMESTAMP,
         };
-        Ok(if end == self.size && has_offset && has_timestamp {
-            Checked::Matches(last)
+        Ok(if end == self.size && offset_index_matches && time_index_matches {
+            Checked::Matches(last_header)
         } else {
             Checked::Differs
         })
