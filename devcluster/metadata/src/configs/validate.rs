@@ -64,9 +64,9 @@ pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
         )?;
     }
 
-    let own = |name: &str| values.get(name).and_then(|value| value.trim().parse::<i64>().ok());
+    let group_value = |name: &str| values.get(name).and_then(|value| value.trim().parse::<i64>().ok());
     for name in BOUNDED {
-        let Some(value) = own(name) else { continue };
+        let Some(value) = group_value(name) else { continue };
         let (protocol, rest) = name.split_once('.').unwrap_or((name, ""));
         let min = scope.broker_i64(&format!("group.{protocol}.min.{rest}"));
         let max = scope.broker_i64(&format!("group.{protocol}.max.{rest}"));
@@ -76,19 +76,20 @@ pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
         }
     }
 
-    let standbys = scope.broker_i64("group.streams.max.standby.replicas");
-    if own("streams.num.standby.replicas").is_some_and(|value| value > standbys) {
-        let reason = format!("streams.num.standby.replicas must be less than or equal to {standbys}");
+    let max_standbys = scope.broker_i64("group.streams.max.standby.replicas");
+    if group_value("streams.num.standby.replicas").is_some_and(|value| value > max_standbys) {
+        let reason = format!("streams.num.standby.replicas must be less than or equal to {max_standbys}");
         return Err(InvalidValue::because(reason));
     }
 
     for protocol in ["consumer", "share", "streams"] {
         let session = format!("{protocol}.session.timeout.ms");
         let heartbeat = format!("{protocol}.heartbeat.interval.ms");
-        if own(&session).is_none() && own(&heartbeat).is_none() {
+        if group_value(&session).is_none() && group_value(&heartbeat).is_none() {
             continue;
         }
-        let effective = |name: &str| own(name).unwrap_or_else(|| scope.broker_i64(&format!("group.{name}")));
+        let effective =
+            |name: &str| group_value(name).unwrap_or_else(|| scope.broker_i64(&format!("group.{name}")));
         if effective(&session) <= effective(&heartbeat) {
             return Err(InvalidValue::because(format!("{session} must be greater than {heartbeat}")));
         }
@@ -187,8 +188,9 @@ pub fn validate_broker_change(
     cluster_wide: bool,
     scope: &Scope<'_>,
 ) -> Result<(), InvalidValue> {
-    let of_listener = listener_key(name);
-    let Some(key) = broker_key(of_listener.unwrap_or(name)) else {
+    let key_after_listener_prefix = listener_key(name);
+    let has_listener_prefix = key_after_listener_prefix.is_some();
+    let Some(key) = broker_key(key_after_listener_prefix.unwrap_or(name)) else {
         return Ok(());
     };
 
@@ -200,7 +202,7 @@ pub fn validate_broker_change(
                 "Cannot update these configs at default cluster level, broker id must be specified",
             );
         }
-        Update::PerBroker if of_listener.is_none() && SECURITY.iter().any(|part| name.starts_with(part)) => {
+        Update::PerBroker if !has_listener_prefix && SECURITY.iter().any(|part| name.starts_with(part)) => {
             return refuse(
                 "These security configs can be dynamically updated only per-listener using the listener prefix",
             );

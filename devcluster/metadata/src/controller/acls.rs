@@ -175,7 +175,7 @@ fn filter(filter: &DeleteAclsFilter) -> AclFilter<'_> {
     }
 }
 
-/// Returns the record of a new ACL, without its id.
+/// Validates a new ACL and returns its record, without an id.
 fn entry(creation: &AclCreation) -> Result<AccessControlEntryRecord, Refusal> {
     let invalid = |message: &str| Err(Refusal::new(ErrorCode::INVALID_REQUEST, message));
     if !ResourceType::from_wire(creation.resource_type).is_known() {

@@ -94,22 +94,11 @@ impl Controller {
     ) -> Outcome<AlterConfigsResponse> {
         let mut records = Vec::new();
         let mut responses = Vec::with_capacity(request.resources.len());
-        let times = count(request.resources.iter().map(|r| (r.resource_type, r.resource_name.clone())));
+        let occurrences = count(request.resources.iter().map(|r| (r.resource_type, r.resource_name.clone())));
         for resource in &request.resources {
             let key = (resource.resource_type, resource.resource_name.clone());
-            let outcome = check_unique_resource(&times, &key).and_then(|kind| {
-                check_unique_keys(resource.configs.iter().map(|c| &c.name))?;
-                let to_change = |c: &kr_wire::messages::alter_configs_request::AlterableConfig| {
-                    let value = c.value.as_ref().ok_or_else(|| null_value(&c.name))?;
-                    Ok((c.name.to_string(), Some(value.to_string())))
-                };
-                let mut changes =
-                    resource.configs.iter().map(to_change).collect::<Result<Changes, Refusal>>()?;
-                for old in self.image.configs().resource(kind, &key.1).into_iter().flat_map(BTreeMap::keys) {
-                    changes.entry(old.clone()).or_insert(None);
-                }
-                self.change_configs(kind, &key.1, &changes)
-            });
+            let outcome = check_unique_resource(&occurrences, &key)
+                .and_then(|kind| self.replace_configs(kind, &resource.resource_name, &resource.configs));
 
             let (code, message) = collect(&mut records, outcome);
             responses.push(
@@ -125,6 +114,26 @@ impl Controller {
             records.clear();
         }
         Outcome::atomic(records, AlterConfigsResponse::default().with_responses(responses))
+    }
+
+    /// Returns the records that set these configs of a resource and delete all its others.
+    fn replace_configs(
+        &self,
+        kind: ResourceType,
+        name: &str,
+        configs: &[kr_wire::messages::alter_configs_request::AlterableConfig],
+    ) -> Result<Vec<MetadataRecord>, Refusal> {
+        check_unique_keys(configs.iter().map(|config| &config.name))?;
+
+        let mut changes = Changes::new();
+        for config in configs {
+            let value = config.value.as_ref().ok_or_else(|| null_value(&config.name))?;
+            changes.insert(config.name.to_string(), Some(value.to_string()));
+        }
+        for old in self.image.configs().resource(kind, name).into_iter().flat_map(BTreeMap::keys) {
+            changes.entry(old.clone()).or_insert(None);
+        }
+        self.change_configs(kind, name, &changes)
     }
 
     /// Converts the operations of a request to new values.
@@ -182,13 +191,17 @@ impl Controller {
         // As in Kafka, a missing topic is reported only if the values are valid.
         match self.check_resource(kind, name) {
             Err(refusal) if refusal.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(refusal),
-            checked => self.validate(kind, name, (&current, &wanted), changes).and(checked)?,
+            topic_exists => {
+                self.validate(kind, name, (&current, &wanted), changes)?;
+                topic_exists?;
+            }
         }
 
         // Records for brokers are written even if the value is unchanged, because they make the broker reload its key
         // stores.
-        let same = |key: &String, value: &Option<String>| current.get(key) == value.as_ref();
-        let changed = changes.iter().filter(|(key, value)| kind == ResourceType::Broker || !same(key, value));
+        let is_unchanged = |key: &String, value: &Option<String>| current.get(key) == value.as_ref();
+        let changed =
+            changes.iter().filter(|(key, value)| kind == ResourceType::Broker || !is_unchanged(key, value));
         let mut records: Vec<MetadataRecord> = changed
             .map(|(key, value)| {
                 ConfigRecord {
@@ -201,9 +214,10 @@ impl Controller {
             })
             .collect();
 
-        let min_isr_changed = changes.get(MIN_ISR).is_some_and(|value| !same(&MIN_ISR.to_owned(), value));
+        let min_isr_changed =
+            changes.get(MIN_ISR).is_some_and(|value| !is_unchanged(&MIN_ISR.to_owned(), value));
         if min_isr_changed && self.image.elr_enabled() {
-            // The set of eligible leader replicas depends on this minimum, so it is cleared.
+            // The set of eligible leader replicas depends on this minimum, so it is cleared. An empty name means all topics.
             let topic_name = if kind == ResourceType::Topic { name.to_owned() } else { String::new() };
             records.push(ClearElrRecord { topic_name }.into());
         }
@@ -237,6 +251,8 @@ impl Controller {
         Ok(())
     }
 
+    /// Checks that the name of a resource is valid, and that a topic or node exists. An empty name means the defaults,
+    /// which only brokers have.
     fn check_resource(&self, kind: ResourceType, name: &str) -> Result<(), Refusal> {
         match kind {
             ResourceType::Topic => {

@@ -59,6 +59,8 @@ impl Controller {
         Outcome::split(records, AlterPartitionResponse::default().with_topics(topics))
     }
 
+    /// Validates the new ISR of one partition. Returns the partition after the change, the record if anything changes, and
+    /// the error code of the response, which can be NEW_LEADER_ELECTED even though the change is made.
     fn alter_one(
         &self,
         sender: NodeId,
@@ -68,9 +70,11 @@ impl Controller {
         let index = PartitionId(wanted.partition_index);
         let partition = topic.partitions.get(&index).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?;
         self.check_epochs(sender, partition, wanted)?;
+
         let members = members(wanted);
         let isr: Vec<NodeId> = members.iter().map(|(id, _)| *id).collect();
         check_isr(sender, partition, &isr)?;
+        // State 1 is RECOVERING (KIP-704). Only an unclean election starts it, and the leader is then alone in the ISR.
         let recovering = wanted.leader_recovery_state == 1;
         if recovering && (isr.len() > 1 || !partition.recovering) {
             return Err(ErrorCode::INVALID_REQUEST);
@@ -85,13 +89,16 @@ impl Controller {
         if self.unclean_election_enabled(&topic.name) {
             target.election = Election::Unclean;
         }
+
         let Some(record) = self.change_now(topic, index, target) else {
             return Ok((Partition::clone(partition), None, ErrorCode::NONE));
         };
         let after = merge(partition, &record).map_err(|_| ErrorCode::UNKNOWN_SERVER_ERROR)?;
+
         // Completing a reassignment can replace the leader that sent the request.
-        let moved = after.leader != partition.leader || after.leader_epoch != partition.leader_epoch;
-        let code = if partition.is_reassigning() && moved && after.leader != Some(sender) {
+        let leader_or_epoch_changed =
+            after.leader != partition.leader || after.leader_epoch != partition.leader_epoch;
+        let code = if partition.is_reassigning() && leader_or_epoch_changed && after.leader != Some(sender) {
             ErrorCode::NEW_LEADER_ELECTED
         } else {
             ErrorCode::NONE

@@ -65,6 +65,7 @@ impl Controller {
         Outcome::atomic(records, AlterClientQuotasResponse::default().with_entries(entries))
     }
 
+    /// Validates the operations on the quotas of one entity, and returns a record for each that changes a value.
     fn quota_records(
         &self,
         key: QuotaKey,
@@ -81,10 +82,10 @@ impl Controller {
         for (name, operation) in operations {
             let value = operation.value;
             if !operation.remove {
-                let Some((_, is_whole)) = known.iter().find(|(known, _)| *known == name) else {
+                let Some((_, must_be_integer)) = known.iter().find(|(known, _)| *known == name) else {
                     return Err(invalid(format!("Invalid configuration key {name}")));
                 };
-                check(name, value, *is_whole)?;
+                check(name, value, *must_be_integer)?;
             }
 
             let current = self.image.quotas().get(&key).and_then(|values| values.get(name));

@@ -33,6 +33,7 @@ impl Controller {
         let mut answered = BTreeSet::new();
         for topic in &request.topics {
             let name = topic.name.as_str();
+            // A topic that is named several times gets only one result.
             if !answered.insert(name) {
                 continue;
             }
@@ -60,6 +61,8 @@ impl Controller {
         Outcome::atomic(records, CreatePartitionsResponse::default().with_results(results))
     }
 
+    /// Validates the request for one topic, and returns the records of its new partitions. Their replicas are those in the
+    /// request, or are placed with the replication factor of the first partition.
     fn added_partitions(&mut self, request: &CreatePartitionsTopic) -> Result<Vec<MetadataRecord>, Refusal> {
         let topic = self
             .image

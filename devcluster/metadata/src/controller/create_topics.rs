@@ -52,21 +52,22 @@ impl Controller {
             plain_configs: None,
         };
 
-        let mut times: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut occurrences: BTreeMap<&str, usize> = BTreeMap::new();
         for topic in &request.topics {
-            *times.entry(topic.name.as_str()).or_default() += 1;
+            *occurrences.entry(topic.name.as_str()).or_default() += 1;
         }
-        let too_many = self.requested_partitions(request) > MAX_RECORDS as i64;
+        let has_too_many_partitions = self.requested_partitions(request) > MAX_RECORDS as i64;
 
         let mut results = Vec::with_capacity(request.topics.len());
         let mut seen = BTreeSet::new();
         for topic in &request.topics {
+            // A topic that is named several times gets only one result.
             if !seen.insert(topic.name.as_str()) {
                 continue;
             }
-            let outcome = if times.get(topic.name.as_str()).is_some_and(|count| *count > 1) {
+            let outcome = if occurrences.get(topic.name.as_str()).is_some_and(|count| *count > 1) {
                 Err(Refusal::new(ErrorCode::INVALID_REQUEST, "Duplicate topic name."))
-            } else if too_many {
+            } else if has_too_many_partitions {
                 Err(Refusal::new(
                     ErrorCode::POLICY_VIOLATION,
                     format!("the request asks for more than {MAX_RECORDS} partitions"),
@@ -98,6 +99,8 @@ impl Controller {
         request.topics.iter().map(of).sum()
     }
 
+    /// Validates one topic and assigns its replicas. If that succeeds, charges its partitions to the mutation quota and adds
+    /// its records to `pending`.
     fn create_topic(
         &mut self,
         topic: &CreatableTopic,

@@ -27,35 +27,44 @@ impl Controller {
         request: &DeleteTopicsRequest,
         mut call: Call,
     ) -> Outcome<DeleteTopicsResponse> {
-        let names = request.topic_names.iter().map(|n| (Some(n.to_string()), TopicId::ZERO));
-        let states =
-            request.topics.iter().map(|t| (t.name.as_ref().map(|n| n.to_string()), TopicId(t.topic_id)));
-        let named: Vec<TopicReference> = names.chain(states).collect();
+        // Requests have either a list of names or, since version 6, a list of names and ids.
+        let names = request.topic_names.iter().map(|name| (Some(name.to_string()), TopicId::ZERO));
+        let names_and_ids = request
+            .topics
+            .iter()
+            .map(|topic| (topic.name.as_ref().map(|name| name.to_string()), TopicId(topic.topic_id)));
+        let requested: Vec<TopicReference> = names.chain(names_and_ids).collect();
 
-        let mut times: BTreeMap<Option<TopicId>, usize> = BTreeMap::new();
-        for topic in &named {
+        // Counting by id also finds a topic that is given once by name and once by id.
+        let mut occurrences: BTreeMap<TopicId, usize> = BTreeMap::new();
+        for topic in &requested {
             if let Some(id) = self.named_id(topic) {
-                *times.entry(Some(id)).or_default() += 1;
+                *occurrences.entry(id).or_default() += 1;
             }
         }
 
         let mut records: Vec<MetadataRecord> = Vec::new();
-        let mut results = Vec::with_capacity(named.len());
-        for topic in &named {
-            let found =
-                self.deletable(topic, call.version).and_then(|(id, name)| match times.get(&Some(id)) {
-                    Some(1) => {
-                        let partitions = self.image.topic(id).map_or(0, |topic| topic.partitions.len());
-                        call.budget.spend(partitions).map(|()| (id, name))
-                    }
-                    _ => Err(Refusal::new(ErrorCode::INVALID_REQUEST, "the topic is named more than once")),
-                });
-            results.push(match found {
+        let mut results = Vec::with_capacity(requested.len());
+        for topic in &requested {
+            let accepted = self.deletable(topic, call.version).and_then(|(id, name)| {
+                if occurrences.get(&id) != Some(&1) {
+                    return Err(Refusal::new(
+                        ErrorCode::INVALID_REQUEST,
+                        "the topic is named more than once",
+                    ));
+                }
+                let partitions = self.image.topic(id).map_or(0, |topic| topic.partitions.len());
+                call.budget.spend(partitions)?;
+                Ok((id, name))
+            });
+
+            let (requested_name, requested_id) = topic;
+            results.push(match accepted {
                 Ok((topic_id, name)) => {
                     records.push(RemoveTopicRecord { topic_id }.into());
                     result(Some(&name), topic_id)
                 }
-                Err(refusal) => result(topic.0.as_deref(), topic.1)
+                Err(refusal) => result(requested_name.as_deref(), *requested_id)
                     .with_error_code(refusal.code.0)
                     .with_error_message(refusal.text()),
             });

@@ -73,6 +73,7 @@ impl Controller {
         Outcome::split(records, ElectLeadersResponse::default().with_replica_election_results(results))
     }
 
+    /// Returns the record that elects a leader of one partition, or the reason why the election changes nothing.
     fn elect(
         &self,
         topic: &Topic,

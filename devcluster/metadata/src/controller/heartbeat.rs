@@ -26,7 +26,8 @@ enum State {
 }
 
 impl Controller {
-    /// Handles a heartbeat. Error: STALE_BROKER_EPOCH if the broker is not registered with this epoch.
+    /// Handles a heartbeat: renews the session, records failed and cordoned log directories, and moves the broker to its next
+    /// state. Error: STALE_BROKER_EPOCH if the broker is not registered with this epoch.
     pub fn heartbeat(
         &mut self,
         request: &BrokerHeartbeatRequest,
@@ -39,8 +40,8 @@ impl Controller {
             return Outcome::unchanged(BrokerHeartbeatResponse::default().with_error_code(code));
         };
         let broker = broker.clone();
-        let ends = call.now.mono + self.config.session_of(&broker);
-        self.liveness.renew(id, epoch, ends, request.current_metadata_offset);
+        let session_end = call.now.mono + self.config.session_of(&broker);
+        self.liveness.renew(id, epoch, session_end, request.current_metadata_offset);
 
         let mut records = Vec::new();
         if self.metadata_version() >= gate::DIRECTORIES && !request.offline_log_dirs.is_empty() {
@@ -49,6 +50,7 @@ impl Controller {
             records = self.directories_offline(&broker, &offline);
         }
 
+        // A broker has caught up when it has applied its own registration.
         let caught_up = request.current_metadata_offset >= self.liveness.registered_at(&broker).0;
         let current = state(&broker);
         // Both kinds of records could change the same partitions, so the state change waits for the next heartbeat.
@@ -65,8 +67,8 @@ impl Controller {
 
         records.extend(self.cordon(&broker, request));
         if next == State::ControlledShutdown {
-            let last = Offset(call.next_offset.0 + records.len() as i64 - 1);
-            self.liveness.set_shutdown_offset(id, last);
+            let last_record = Offset(call.next_offset.0 + records.len() as i64 - 1);
+            self.liveness.set_shutdown_offset(id, last_record);
         }
 
         let response = BrokerHeartbeatResponse::default()

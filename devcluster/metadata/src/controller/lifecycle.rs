@@ -46,11 +46,12 @@ impl Controller {
         if self.image.in_transaction() {
             records.push(AbortTransactionRecord { reason: Some("Controller failover".to_owned()) }.into());
         }
-        if self.image.committed().metadata_version().is_some() {
+        let is_bootstrapped = self.image.committed().metadata_version().is_some();
+        if is_bootstrapped {
             return Outcome::atomic(records, ());
         }
 
-        let level = |name: &str| {
+        let bootstrap_level = |name: &str| {
             bootstrap.iter().find_map(|record| match record {
                 MetadataRecord::FeatureLevel(FeatureLevelRecord { name: n, feature_level }) if n == name => {
                     Some(*feature_level)
@@ -59,12 +60,13 @@ impl Controller {
             })
         };
 
-        let uses_transaction = level(METADATA_VERSION).is_some_and(|version| version >= gate::TRANSACTIONS);
+        let uses_transaction =
+            bootstrap_level(METADATA_VERSION).is_some_and(|version| version >= gate::TRANSACTIONS);
         if uses_transaction {
             records.push(BeginTransactionRecord { name: Some("Bootstrap records".to_owned()) }.into());
         }
         records.extend(bootstrap.iter().cloned());
-        if level(ELR_VERSION).is_some_and(|elr| elr > 0) {
+        if bootstrap_level(ELR_VERSION).is_some_and(|elr| elr > 0) {
             records.extend(self.store_min_isr());
         }
         if uses_transaction {
@@ -126,17 +128,19 @@ impl Controller {
             return Outcome::split(self.fence(broker.id, broker.epoch), ());
         }
 
+        // An election task that has more work left is due again immediately.
         let mut records = Vec::new();
         if self.config.compares_logs && self.recoveries.next_deadline().is_some_and(|due| due <= now) {
             records = self.recover_partitions(now);
         } else if schedule.balance.is_some_and(|due| due <= now) {
-            let more;
-            (records, more) = self.balance_leaders();
-            schedule.balance = self.balance_interval().map(|i| if more { now } else { now + i });
+            let has_more;
+            (records, has_more) = self.balance_leaders();
+            schedule.balance =
+                self.balance_interval().map(|interval| if has_more { now } else { now + interval });
         } else if schedule.unclean <= now {
-            let more;
-            (records, more) = self.elect_unclean();
-            schedule.unclean = if more { now } else { now + self.unclean_interval() };
+            let has_more;
+            (records, has_more) = self.elect_unclean();
+            schedule.unclean = if has_more { now } else { now + self.unclean_interval() };
         } else if schedule.tokens.is_some_and(|due| due <= now) {
             records = self.remove_expired_tokens(call.now.wall_ms);
             schedule.tokens = self.token_check_interval().map(|interval| now + interval);

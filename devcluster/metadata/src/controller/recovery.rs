@@ -179,7 +179,8 @@ impl Controller {
         std::mem::take(&mut self.recoveries.unsent)
     }
 
-    /// Handles the response of a broker, or `None` if there is none.
+    /// Stores the log ends that a broker has reported, and schedules the next check of the recoveries. `response` is `None`
+    /// if the query has failed.
     pub fn log_ends_received(
         &mut self,
         broker: NodeId,
@@ -189,6 +190,7 @@ impl Controller {
         let Self { image, recoveries, .. } = self;
         let Some(query) = recoveries.queries.remove(&broker) else { return };
         recoveries.next_check = recoveries.next_check.min(now + RETRY);
+        // If the broker has restarted since the query, its logs may have changed.
         if image.broker(broker).is_none_or(|registered| registered.epoch != query.broker_epoch) {
             return;
         }
@@ -197,8 +199,12 @@ impl Controller {
             let Some(topic) = image.topic_by_name(&result.topic) else { continue };
             for answer in result.partitions.iter().filter(|answer| answer.error_code == 0) {
                 let key = (topic.id, PartitionId(answer.partition));
-                let current = topic.partitions.get(&key.1).map(|partition| partition.leader_epoch.0);
-                let question = query.questions.get(&key).filter(|q| Some(q.current_leader_epoch) == current);
+                // An answer is outdated if the leader epoch has changed since the question.
+                let current_epoch = topic.partitions.get(&key.1).map(|partition| partition.leader_epoch.0);
+                let question = query
+                    .questions
+                    .get(&key)
+                    .filter(|question| Some(question.current_leader_epoch) == current_epoch);
                 let (Some(question), Some(recovery)) = (question, recoveries.partitions.get_mut(&key)) else {
                     continue;
                 };
@@ -207,6 +213,7 @@ impl Controller {
                     epoch: LeaderEpoch::from_wire(answer.leader_epoch),
                     end: Offset(answer.end_offset),
                 };
+                // The first question is for the end of the log, and later ones are for the end of an earlier epoch.
                 if question.leader_epoch == question.current_leader_epoch {
                     recovery.logs.insert(broker, ReplicaLog { last: end, earlier: None });
                 } else if let Some(log) = recovery.logs.get_mut(&broker) {
@@ -221,6 +228,7 @@ impl Controller {
     pub(super) fn recover_partitions(&mut self, now: Mono) -> Vec<MetadataRecord> {
         let Self { image, recoveries, .. } = self;
         recoveries.next_check = now + CHECK_INTERVAL;
+        // Starts the clock of new recoveries, and drops those of deleted partitions.
         recoveries.partitions.retain(|(topic, index), recovery| {
             recovery.began.get_or_insert(now);
             image.partition(*topic, *index).is_some()
@@ -230,28 +238,31 @@ impl Controller {
         let mut questions: BTreeMap<NodeId, BTreeMap<PartitionKey, OffsetForLeaderPartition>> =
             BTreeMap::new();
         for (key, recovery) in &self.recoveries.partitions {
-            let Some(topic) = self.image.topic(key.0) else { continue };
-            let Some(partition) = topic.partitions.get(&key.1) else { continue };
+            let (topic_id, index) = *key;
+            let Some(topic) = self.image.topic(topic_id) else { continue };
+            let Some(partition) = topic.partitions.get(&index) else { continue };
             let can_lead = |id: NodeId| self.image.can_lead(partition, id);
-            let open = partition
+            // Replicas that have yet to report the end of an epoch, with that epoch.
+            let unanswered: Vec<(NodeId, LeaderEpoch)> = partition
                 .replicas
                 .iter()
-                .filter_map(|id| Some((*id, recovery.open_question(partition, *id)?)));
-            let open: Vec<(NodeId, LeaderEpoch)> = open.collect();
+                .filter_map(|id| Some((*id, recovery.open_question(partition, *id)?)))
+                .collect();
 
             let waited = now - recovery.began.unwrap_or(now);
-            let is_waiting = open.iter().any(|(id, _)| self.waits_for(partition, *id, waited, now));
+            let is_waiting = unanswered.iter().any(|(id, _)| self.waits_for(partition, *id, waited, now));
             if !is_waiting && let Some(leader) = recovery.most_complete(partition, can_lead) {
                 let mut target = Target::of(partition);
                 target.election = Election::Recovered(leader);
-                records.extend(self.change_now(topic, key.1, target).map(MetadataRecord::from));
+                records.extend(self.change_now(topic, index, target).map(MetadataRecord::from));
                 continue;
             }
 
+            // A broker gets only one query at a time.
             let is_idle = |id: &NodeId| !self.recoveries.queries.contains_key(id);
-            for (id, epoch) in open.into_iter().filter(|(id, _)| is_idle(id) && can_lead(*id)) {
+            for (id, epoch) in unanswered.into_iter().filter(|(id, _)| is_idle(id) && can_lead(*id)) {
                 let question = OffsetForLeaderPartition::default()
-                    .with_partition(key.1.0)
+                    .with_partition(index.0)
                     .with_current_leader_epoch(partition.leader_epoch.0)
                     .with_leader_epoch(epoch.0);
                 questions.entry(id).or_default().insert(*key, question);

@@ -41,6 +41,8 @@ impl Controller {
         }
     }
 
+    /// Validates the registration of a broker, and returns its epoch and the records. A process that registers again keeps
+    /// its epoch and state. A new process starts fenced, and ends the session and the ISR memberships of the previous one.
     fn registration(
         &mut self,
         request: &BrokerRegistrationRequest,
@@ -52,16 +54,17 @@ impl Controller {
         }
 
         let existing = self.image.broker(id);
-        let same = existing.filter(|b| b.incarnation == request.incarnation_id);
+        let same_process = existing.filter(|broker| broker.incarnation == request.incarnation_id);
+        let previous_process = if same_process.is_none() { existing } else { None };
         // With hints enabled, a new process means that an old one without heartbeats has ended. After a restart of the
         // whole cluster, brokers therefore do not have to wait until the old sessions expire.
         let is_presumed_gone = |other: BrokerEpoch| {
             self.config.lost_grace.is_some() && self.liveness.awaits_first_heartbeat(id, other)
         };
-        if let (Some(other), None) = (existing, same)
-            && !other.fenced
-            && self.liveness.is_alive(id, other.epoch, call.now.mono)
-            && !is_presumed_gone(other.epoch)
+        if let Some(previous) = previous_process
+            && !previous.fenced
+            && self.liveness.is_alive(id, previous.epoch, call.now.mono)
+            && !is_presumed_gone(previous.epoch)
         {
             return Err(ErrorCode::DUPLICATE_BROKER_REGISTRATION.into());
         }
@@ -72,10 +75,11 @@ impl Controller {
         self.check_features(request)?;
 
         let mut records = Vec::new();
-        let epoch = same.map_or(BrokerEpoch(call.next_offset.0), |b| b.epoch);
-        if let (Some(other), None) = (existing, same) {
-            let clean = request.previous_broker_epoch == other.epoch.0;
-            records = self.broker_restarted(id, clean);
+        let epoch = same_process.map_or(BrokerEpoch(call.next_offset.0), |broker| broker.epoch);
+        if let Some(previous) = previous_process {
+            // A broker knows its previous epoch only after a clean shutdown (KIP-966).
+            let was_clean_shutdown = request.previous_broker_epoch == previous.epoch.0;
+            records = self.broker_restarted(id, was_clean_shutdown);
         }
 
         let version = self.metadata_version();
@@ -92,13 +96,13 @@ impl Controller {
             end_points: request.listeners.iter().map(broker_endpoint).collect(),
             features: request.features.iter().map(broker_feature).collect(),
             rack: request.rack.as_ref().map(ToString::to_string),
-            fenced: same.is_none_or(|b| b.fenced),
-            in_controlled_shutdown: same.is_some_and(|b| b.in_controlled_shutdown),
+            fenced: same_process.is_none_or(|broker| broker.fenced),
+            in_controlled_shutdown: same_process.is_some_and(|broker| broker.in_controlled_shutdown),
             log_dirs,
-            cordoned_log_dirs: same.and_then(|b| b.cordoned.clone()),
+            cordoned_log_dirs: same_process.and_then(|broker| broker.cordoned.clone()),
         };
 
-        if same.is_none() {
+        if same_process.is_none() {
             self.liveness.remove(id);
         }
         records.push(record.into());

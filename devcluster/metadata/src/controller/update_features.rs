@@ -103,6 +103,8 @@ impl Controller {
         let response = response.with_results(results);
 
         let is_dry_run = request.validate_only && call.version >= 1;
+
+        // `kraft.version` is stored by the quorum, so its record is taken out and the node is told to upgrade the quorum.
         let is_for_quorum = |record: &mut MetadataRecord| matches!(record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION);
         let quorum_records = records.extract_if(.., is_for_quorum).count();
         self.upgrades_quorum = quorum_records > 0 && !is_dry_run;
@@ -142,6 +144,7 @@ impl Controller {
         Ok(records)
     }
 
+    /// Checks that a feature may change to this level. `direction` is `None` if the request has an unknown upgrade type.
     fn check_level(&self, name: &str, level: i16, direction: Option<Direction>) -> Result<(), Refusal> {
         let refused = |reason: &str| Err(refuse(name, level, reason));
         let Some(direction) = direction else {

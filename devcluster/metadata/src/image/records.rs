@@ -55,13 +55,13 @@ impl Image {
     ///
     /// Changes of an open metadata transaction are not included.
     pub fn records(&self) -> Vec<MetadataRecord> {
-        if let Some(before) = &self.before {
-            return before.records();
+        if let Some(before_transaction) = &self.before {
+            return before_transaction.records();
         }
 
         let version = self.metadata_version().unwrap_or(features::MIN_METADATA_VERSION);
-        let partitions: usize = self.topics().map(|t| t.partitions.len() + 1).sum();
-        let mut out = Vec::with_capacity(partitions + 64);
+        let topics_and_partitions: usize = self.topics().map(|topic| topic.partitions.len() + 1).sum();
+        let mut out = Vec::with_capacity(topics_and_partitions + 64);
         self.feature_records(&mut out);
 
         for broker in self.brokers() {
