@@ -50,12 +50,14 @@ fn old(facts: &Facts<'_>) -> Vec<Symptom> {
     .collect()
 }
 
+/// Reports servers that are silent, slow or hold many elections, and an ensemble that tolerates no further failure.
 fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
     for server in facts.zk_servers {
         let mut add = |evidence: String| found.push(Symptom::of(&server.address, evidence));
         let number = |name: &str| server.numbers.get(name).copied().unwrap_or_default();
-        if server.version.is_empty() {
+        let has_answered = !server.version.is_empty();
+        if !has_answered {
             add("does not answer".to_owned());
             continue;
         }
@@ -69,8 +71,8 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
 
         let elections = number("zk_cnt_election_time");
         let up_ms = number("zk_uptime");
-        // The election at startup does not count.
         let hours = (up_ms / HOUR_MS).max(1.0);
+        // The election at startup does not count.
         if (elections - 1.0) / hours > ELECTIONS_PER_HOUR {
             add(format!("{elections} elections in {hours:.0} hours"));
         }

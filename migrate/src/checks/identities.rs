@@ -130,36 +130,42 @@ fn principals_of_other_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
     facts.controller_files().filter_map(symptom).collect()
 }
 
+/// Reports the secured znodes that even the identity with the widest access cannot read and write. A controller logs
+/// in with one identity, and needs all of them.
 fn unreachable_nodes(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
-    let of_anyone = |node: &Node| {
+    let world_perms = |node: &Node| {
         tree.acl(node).iter().filter(|acl| acl.scheme == "world").fold(0, |all, acl| all | acl.perms)
     };
-    let restricted = tree.select(|node| of_anyone(node) & READ_WRITE != READ_WRITE);
+    let restricted = tree.select(|node| world_perms(node) & READ_WRITE != READ_WRITE);
 
-    let mut writable_by: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    let mut paths_by_identity: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     let mut secured: BTreeSet<String> = BTreeSet::new();
     for (path, node) in restricted.filter(|(path, _)| !path.starts_with("/zookeeper")) {
-        let open = of_anyone(node);
+        let perms_of_everyone = world_perms(node);
         for acl in tree.acl(node).iter().filter(|acl| acl.scheme != "world") {
-            if (acl.perms | open) & READ_WRITE == READ_WRITE {
-                writable_by.entry(format!("{}:{}", acl.scheme, acl.id)).or_default().insert(path.clone());
+            if (acl.perms | perms_of_everyone) & READ_WRITE == READ_WRITE {
+                let identity = format!("{}:{}", acl.scheme, acl.id);
+                paths_by_identity.entry(identity).or_default().insert(path.clone());
             }
         }
         secured.insert(path);
     }
-
-    let Some((best, paths)) = writable_by.into_iter().max_by_key(|(_, paths)| paths.len()) else {
-        let evidence = "no identity may write to them";
-        return (!secured.is_empty()).then(|| Symptom::of(some(secured), evidence)).into_iter().collect();
-    };
-    let lacking: Vec<&String> = secured.difference(&paths).collect();
-    if lacking.is_empty() {
+    if secured.is_empty() {
         return Vec::new();
     }
 
-    let evidence = format!("{best} may write to {} secured nodes, but not to these", paths.len());
-    vec![Symptom::of(some(lacking), evidence)]
+    let widest = paths_by_identity.into_iter().max_by_key(|(_, paths)| paths.len());
+    let Some((identity, writable)) = widest else {
+        return vec![Symptom::of(some(secured), "no identity may write to them")];
+    };
+    let unreachable: Vec<&String> = secured.difference(&writable).collect();
+    if unreachable.is_empty() {
+        return Vec::new();
+    }
+
+    let evidence = format!("{identity} may write to {} secured nodes, but not to these", writable.len());
+    vec![Symptom::of(some(unreachable), evidence)]
 }
 
 fn identities_of_hosts(facts: &Facts<'_>) -> Vec<Symptom> {

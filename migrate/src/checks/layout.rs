@@ -87,6 +87,8 @@ fn synchronization(facts: &Facts<'_>) -> Vec<Symptom> {
     sync_problems(facts.model()).into_iter().map(|problem| Symptom::of(problem.path, problem.why)).collect()
 }
 
+/// Reports the znodes outside Kafka's layout with their effect. Those that stop an election or the synchronization
+/// after the copy are left to other checks.
 fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
     let blocking: BTreeSet<String> =
         sync_problems(facts.model()).into_iter().map(|problem| problem.path).collect();

@@ -249,36 +249,37 @@ fn large(facts: &Facts<'_>) -> Vec<Symptom> {
     found
 }
 
+/// Reports ephemeral znodes and ZooKeeper sessions that belong to clients other than Kafka's nodes.
 fn foreign_sessions(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
     let ephemeral: Vec<_> = tree.select(|node| node.stat.ephemeral_owner != 0).collect();
-    let is_ours = |path: &str| path == "/controller" || path.starts_with("/brokers/ids/");
+    let is_of_kafka = |path: &str| path == "/controller" || path.starts_with("/brokers/ids/");
     let mut found: Vec<Symptom> = ephemeral
         .iter()
-        .filter(|(path, _)| !is_ours(path))
+        .filter(|(path, _)| !is_of_kafka(path))
         .map(|(path, node)| Symptom::of(path, format!("of session 0x{:x}", node.stat.ephemeral_owner)))
         .collect();
 
     let owners: BTreeSet<i64> = ephemeral.iter().map(|(_, node)| node.stat.ephemeral_owner).collect();
-    // A broker whose ACLs are in ZooKeeper has a second session for them.
-    let mut own: BTreeMap<&str, usize> = BTreeMap::new();
+    // A broker whose ACLs are in ZooKeeper has a second session for them, which owns no znode.
+    let mut expected_by_host: BTreeMap<&str, usize> = BTreeMap::new();
     if tree.get("/kafka-acl").is_some() {
         let sessions = facts.zk_servers.iter().flat_map(|server| server.sessions.iter().flatten());
         for (_, host) in sessions.filter(|(session, _)| owners.contains(session)) {
-            *own.entry(host).or_default() += 1;
+            *expected_by_host.entry(host).or_default() += 1;
         }
     }
 
     for server in facts.zk_servers {
-        let mut others = Vec::new();
+        let mut foreign = Vec::new();
         for (session, host) in server.sessions.iter().flatten().filter(|(id, _)| !owners.contains(id)) {
-            match own.get_mut(host.as_str()).filter(|left| **left > 0) {
-                Some(left) => *left -= 1,
-                None => others.push(format!("0x{session:x}")),
+            match expected_by_host.get_mut(host.as_str()) {
+                Some(expected) if *expected > 0 => *expected -= 1,
+                _ => foreign.push(format!("0x{session:x}")),
             }
         }
-        if !others.is_empty() {
-            let evidence = format!("sessions without a broker: {}", some(others));
+        if !foreign.is_empty() {
+            let evidence = format!("sessions without a broker: {}", some(foreign));
             found.push(Symptom::of(&server.address, evidence));
         }
     }

@@ -90,10 +90,13 @@ fn classes(key: &str, value: &str) -> Vec<String> {
     names.map(str::to_owned).collect()
 }
 
+/// Reports the classes in files and dynamic broker configs that are not part of Apache Kafka. An unknown authorizer
+/// is an error.
 fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
     const FIX: &str = "check that it works in KRaft mode, on brokers and controllers, and that it admits all nodes; \
         then waive this finding";
 
+    // The files and znodes that name each class, by class and setting.
     let mut sources: BTreeMap<(String, String), BTreeSet<String>> = BTreeMap::new();
     let mut add = |source: &str, key: &str, value: &str| {
         // B32 lists the placeholders, but an unknown authorizer must not pass as a warning.

@@ -24,9 +24,9 @@ pub(super) fn differences_from_registration(
 
     let mut found = Vec::new();
     let racks = [node.get("broker.rack"), registration.rack.as_deref()];
-    let [own, other] = racks.map(|rack| rack.filter(|rack| !rack.is_empty()).unwrap_or("none"));
-    if is_known("broker.rack") && own != other {
-        found.push(format!("has the rack {own}, but the broker has registered {other}"));
+    let [configured, registered] = racks.map(|rack| rack.filter(|rack| !rack.is_empty()).unwrap_or("none"));
+    if is_known("broker.rack") && configured != registered {
+        found.push(format!("has the rack {configured}, but the broker has registered {registered}"));
     }
 
     let are_listeners_known = is_known("advertised.listeners")
@@ -35,21 +35,25 @@ pub(super) fn differences_from_registration(
         return found;
     }
 
-    let mut advertised = node.advertised_listeners();
+    // Each registered endpoint removes its listener, so only the unregistered ones remain.
+    let mut unmatched = node.advertised_listeners();
     for endpoint in &registration.endpoints {
         let Some(listener) = Listener::parse(endpoint) else { continue };
-        let own = advertised.extract_if(.., |own| own.is_named(listener.name)).next();
-        let protocols =
-            node.protocol(listener.name).zip(json["listener_security_protocol_map"][listener.name].as_str());
-        if !own.is_some_and(|own| has_address(&own, &listener)) {
+        let advertised = unmatched.extract_if(.., |own| own.is_named(listener.name)).next();
+        let registered_protocol = json["listener_security_protocol_map"][listener.name].as_str();
+
+        if !advertised.is_some_and(|own| has_address(&own, &listener)) {
             found.push(format!("lacks the registered listener {endpoint}"));
-        } else if let Some((own, other)) = protocols.filter(|(own, other)| own != other) {
-            found.push(format!("uses {own} for {}, but the broker has registered {other}", listener.name));
+        } else if let Some((configured, registered)) = node.protocol(listener.name).zip(registered_protocol)
+            && configured != registered
+        {
+            let name = listener.name;
+            found.push(format!("uses {configured} for {name}, but the broker has registered {registered}"));
         }
     }
 
     found.extend(
-        advertised.iter().map(|own| format!("has the listener {}, which is not registered", own.name)),
+        unmatched.iter().map(|own| format!("has the listener {}, which is not registered", own.name)),
     );
     found
 }

@@ -26,10 +26,11 @@ pub(super) const CHECKS: &[Check] = &[Check {
     },
 }];
 
+/// Reports the znodes in `/brokers/ids` that stop the copy or the start of a broker. A leftover belongs to no session.
 fn registrations(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let is_copied = is_copied(model);
-    let live = addresses(&model.brokers);
+    let live_broker_by_address = addresses(&model.brokers);
 
     let mut found = Vec::new();
     for (name, node) in model.brokers.iter().chain(&model.leftover_brokers) {
@@ -44,7 +45,7 @@ fn registrations(facts: &Facts<'_>) -> Vec<Symptom> {
                 let taken = node
                     .endpoints
                     .iter()
-                    .filter_map(|endpoint| Some((endpoint, live.get(address(endpoint)?)?)));
+                    .filter_map(|endpoint| Some((endpoint, live_broker_by_address.get(address(endpoint)?)?)));
                 problems.extend(taken.map(|(endpoint, broker)| {
                     format!("has the address {endpoint} of broker {broker}, which fails to start")
                 }));

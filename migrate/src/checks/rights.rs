@@ -89,12 +89,13 @@ impl Refusal {
 /// Decision about a client, with its principal if that is known, at a server.
 type RefusalRule<'a> = &'a dyn Fn(&Properties, Option<&str>, &Properties) -> Option<Refusal>;
 
-/// Judges every pair of a client and a server.
+/// Judges every pair of a client and a server with `rule`. Refused and unmapped principals are reported per server,
+/// unknown ones once per client. A refusal that is not certain is only an error. The ACLs serve only for a hint.
 fn refusals(
     clients: &[NodeClient<'_>],
     servers: &[&Properties],
     acls: Option<&ClusterAcls>,
-    refusal: RefusalRule<'_>,
+    rule: RefusalRule<'_>,
 ) -> Vec<Symptom> {
     let mut found = Vec::new();
     let mut unknown: BTreeMap<&str, (String, bool)> = BTreeMap::new();
@@ -103,11 +104,14 @@ fn refusals(
         let mut unmapped = BTreeSet::new();
         for client in clients {
             let principal = client.principal_on(server);
-            let refusal = has_authorizer(server).then(|| refusal(client.node, principal.name(), server));
-            match (principal, refusal.flatten()) {
+            let refusal =
+                if has_authorizer(server) { rule(client.node, principal.name(), server) } else { None };
+            match (principal, refusal) {
+                // Authentication fails, with or without an authorizer.
                 (Principal::Unmapped(subject), _) => _ = unmapped.insert(subject),
                 (Principal::Unknown(why), Some(refusal)) => {
-                    unknown.entry(&client.node.name).or_insert((why, false)).1 |= refusal.is_certain;
+                    let (_, is_certain) = unknown.entry(&client.node.name).or_insert((why, false));
+                    *is_certain |= refusal.is_certain;
                 }
                 (Principal::Known(name), Some(refusal)) => {
                     _ = refused.entry(refusal).or_default().insert(name)
@@ -141,6 +145,7 @@ fn cluster_acls(facts: &Facts<'_>) -> Option<ClusterAcls> {
     ClusterAcls::of(facts.zookeeper?.1)
 }
 
+/// Reports the nodes that a controller would refuse: when they vote, before the ACLs are copied, or afterwards.
 fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
     const PLACEHOLDER: &str = "may not be a super user: a placeholder is not resolved";
     let nodes = configured_nodes(facts);
@@ -149,16 +154,19 @@ fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
     let clients: Vec<NodeClient<'_>> =
         nodes.iter().map(|node| NodeClient::new(node, NodeListener::Controller)).collect();
     let servers: Vec<&Properties> = nodes.iter().copied().filter(|node| node.is_controller()).collect();
-    let has_acls = facts.zookeeper.is_some_and(|(_, model)| is_copied(model))
+    let controllers_have_acls = facts.zookeeper.is_some_and(|(_, model)| is_copied(model))
         || migrating_controllers(facts).next().is_none();
 
     refusals(&clients, &servers, acls.as_ref(), &|client, principal, server| {
         let is_super = may_be_super_user(server, principal);
-        let or_super =
-            |is_allowed: Option<bool>| is_allowed.filter(|is_allowed| *is_allowed || is_super.is_some());
         if is_super == Some(true) {
             return None;
         }
+        // A denial becomes unknown (`None`) if the client may be a super user.
+        let or_super = |is_allowed: Option<bool>| match (is_allowed, is_super) {
+            (Some(false), None) => None,
+            _ => is_allowed,
+        };
 
         // A single voter needs no votes.
         if client.is_controller() && server.list("controller.quorum.voters").len() != 1 {
@@ -167,7 +175,7 @@ fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
         }
 
         let why = "not in super.users, so the node cannot register before the ACLs are copied";
-        if !has_acls
+        if !controllers_have_acls
             && let Some(refusal) = Refusal::unless(or_super(allows_everyone(server)), why, PLACEHOLDER)
         {
             return Some(refusal);

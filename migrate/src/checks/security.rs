@@ -19,13 +19,15 @@ pub(super) const CHECKS: &[Check] = &[Check {
     rule: Rule { step: Step::Prepare, needs: &[Input::ZooKeeper], reference: "KAFKA-19480", judge: mixed },
 }];
 
+/// Reports, in a tree with secured znodes, those that everyone can change and credentials that everyone can read.
 fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {
+    const ANY_CHANGE: i32 = !READ;
     let tree = facts.tree();
-    let allows = |node: &Node, perms: i32| {
+    let allows_everyone = |node: &Node, perms: i32| {
         tree.acl(node).iter().any(|acl| acl.scheme == "world" && acl.perms & perms != 0)
     };
     let is_of_kafka = |(path, _): &(String, &Node)| path != "/" && !path.starts_with("/zookeeper");
-    let secured = tree.select(|node| !allows(node, !READ)).filter(is_of_kafka).count();
+    let secured = tree.select(|node| !allows_everyone(node, ANY_CHANGE)).filter(is_of_kafka).count();
     if secured == 0 {
         // zookeeper.set.acl is off: everything is open on purpose.
         return Vec::new();
@@ -35,10 +37,14 @@ fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut readable = Vec::new();
     for (path, node) in tree.walk().filter(is_of_kafka) {
         let holds_data = node.data.as_ref().is_some_and(|data| !data.is_empty());
-        if allows(node, READ) && holds_data && CREDENTIALS.iter().any(|prefix| path.starts_with(prefix)) {
+        if allows_everyone(node, READ)
+            && holds_data
+            && CREDENTIALS.iter().any(|prefix| path.starts_with(prefix))
+        {
             readable.push(path.clone());
         }
-        if allows(node, !READ) && !path.starts_with("/consumers") {
+        // Kafka never secures /consumers.
+        if allows_everyone(node, ANY_CHANGE) && !path.starts_with("/consumers") {
             open.push(path);
         }
     }

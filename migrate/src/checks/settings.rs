@@ -214,22 +214,26 @@ fn missing_provider<'a>(node: &Properties, value: &'a str) -> Option<&'a str> {
     })
 }
 
+/// Reports placeholders whose config provider the node lacks, and lists the other unresolved settings as not checked.
 fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
     const FIX: &str =
         "list the provider in config.providers, without spaces, and set config.providers.NAME.class";
     let mut found = Vec::new();
     for node in facts.properties {
         let names: BTreeSet<&str> = node.entries().map(|(key, _)| key).collect();
-        let mut unknown = Vec::new();
+        let mut unchecked = Vec::new();
         for key in names {
             let value = node.written(key).unwrap_or_default();
             // Plugins may resolve placeholders on their own.
             let provider = if keys::is_known(key) { missing_provider(node, value) } else { None };
             let Some(provider) = provider else {
-                unknown.extend(node.is_unresolved(key).then_some(key));
+                if node.is_unresolved(key) {
+                    unchecked.push(key);
+                }
                 continue;
             };
 
+            // The node fails if the literal text is not a valid value, or is used to open a TLS store.
             let name = keys::base_name(key);
             let is_invalid = keys::find(name).is_some_and(|found| found.check(value).is_err());
             let is_fatal = is_invalid || name.starts_with("ssl.key") || name.starts_with("ssl.trust");
@@ -241,9 +245,9 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
             );
         }
 
-        if !unknown.is_empty() {
-            let severity = if unknown.iter().all(|key| is_secret(key)) { Information } else { Warning };
-            found.push(Symptom::of(&node.name, format!("not checked: {}", some(unknown))).at(severity));
+        if !unchecked.is_empty() {
+            let severity = if unchecked.iter().all(|key| is_secret(key)) { Information } else { Warning };
+            found.push(Symptom::of(&node.name, format!("not checked: {}", some(unchecked))).at(severity));
         }
     }
     found

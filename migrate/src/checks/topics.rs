@@ -290,6 +290,7 @@ fn no_state(facts: &Facts<'_>) -> Vec<Symptom> {
     without.map(symptom).collect()
 }
 
+/// Reports topics and partition states that cannot be parsed, and invalid replica lists.
 fn unreadable(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let mut found: Vec<Symptom> = model
@@ -320,8 +321,8 @@ fn unreadable(facts: &Facts<'_>) -> Vec<Symptom> {
 
         let symptom = Symptom::of(format!("{name}-{number}"), format!("{what}: [{}]", some(replicas)));
         // Only a partition with neither replicas nor a state stops the copy; the others stay as unusable as they are.
-        let is_stop = replicas.is_empty() && assignment.state.is_none();
-        found.push(symptom.at(if is_stop { Blocker } else { Error }));
+        let stops_copy = replicas.is_empty() && assignment.state.is_none();
+        found.push(symptom.at(if stops_copy { Blocker } else { Error }));
     }
     found
 }

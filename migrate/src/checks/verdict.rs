@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use kr_kafka::features::version_level;
-use kr_kafka::finding::Severity;
+use kr_kafka::finding::{Severity, Symptom};
 
 use super::drift::{self, DIFFERS_FROM_CLUSTER};
 use super::software::LAST_LINE;
@@ -88,6 +88,7 @@ impl Verdict {
             Self::of_checks(&facts, checks.iter().copied().filter(|check| is_wanted(check)))
         };
 
+        // The files of a rollback are the original ones. If the brokers need an upgrade first, only they are judged.
         let originals = Facts { properties: &of_stages(files, &[Stage::Rollback]), ..*facts };
         if let Some(verdict) = Self::before_upgrade(&originals, checks) {
             return Self { has_all_phases: true, ..verdict };
@@ -95,20 +96,26 @@ impl Verdict {
 
         let mut verdict = judge(&[Stage::Controllers, Stage::Migrate], |check| !compares_phases(check));
         verdict.add(judge(&Stage::ALL, compares_phases).findings.into_iter());
-        let later = LATER_STAGES
+
+        // Identifies a problem across phases: by node and evidence if its subject is a file. Evidence about a setting
+        // lists the files of the phase, so only its subject is compared.
+        let identity = |finding: &Finding| {
+            let Symptom { subject, evidence, .. } = &finding.symptom;
+            let file = files.iter().find(|file| file.properties.name == *subject);
+            let (node_id, evidence, setting) = match file {
+                Some(file) => (file.properties.node_id(), Some(evidence.clone()), None),
+                None => (None, None, Some(subject.clone())),
+            };
+            (finding.check.id, finding.severity(), node_id, evidence, setting)
+        };
+
+        let later_phases = LATER_STAGES
             .into_iter()
             .map(|stages| judge(stages, |check| needs_files(check) && !compares_phases(check)));
-        for other in later.chain([judge(&[Stage::Rollback], |check| check.id == STARTS)]) {
-            let problem = |finding: &Finding| {
-                let subject = &finding.symptom.subject;
-                let evidence = &finding.symptom.evidence;
-                let file = files.iter().find(|file| file.properties.name == *subject);
-                // Evidence about a setting lists the files of the phase, so only its subject is compared.
-                let node = file.map(|file| (file.properties.node_id(), evidence.clone()));
-                (finding.check.id, finding.severity(), node.ok_or_else(|| subject.clone()))
-            };
-            let known: BTreeSet<_> = verdict.findings.iter().map(problem).collect();
-            verdict.add(other.findings.into_iter().filter(|finding| !known.contains(&problem(finding))));
+        let rollback = judge(&[Stage::Rollback], |check| check.id == STARTS);
+        for phase in later_phases.chain([rollback]) {
+            let known: BTreeSet<_> = verdict.findings.iter().map(identity).collect();
+            verdict.add(phase.findings.into_iter().filter(|finding| !known.contains(&identity(finding))));
         }
 
         Self { has_all_phases: true, ..verdict }.without_consequences().with_release_as_cause(facts)
