@@ -62,6 +62,8 @@ impl Channel {
         let node = draft.properties.clone();
         let from = listener_prefix(node.inter_broker_listener());
         let to = listener_prefix(&self.name);
+
+        // Copy the TLS and SASL settings of the inter-broker listener, except for stores that the new listener has.
         let mechanism_prefix = self.mechanism.as_ref().map(|name| format!("{}.", name.to_lowercase()));
         let is_wanted = |name: &str| match (name, &mechanism_prefix) {
             ("sasl.enabled.mechanisms", _) => false,
@@ -81,12 +83,14 @@ impl Channel {
         draft.add(&format!("{to}sasl.enabled.mechanisms"), mechanism, why);
 
         let key = login_key(&self.name, mechanism);
-        if node.get(&key).is_some() {
+        let has_own_login = node.get(&key).is_some();
+        if has_own_login {
             return;
         }
+        let has_copied_login = draft.get(&key).is_some();
         if replaces_scram && let Some(login) = Login::of(&node) {
             login.write_plain(draft, &key, peers);
-        } else if replaces_scram || draft.get(&key).is_none() {
+        } else if replaces_scram || !has_copied_login {
             draft.require(
                 None,
                 format!("{key}, unless the node's JAAS file has a {mechanism} login in KafkaServer"),
@@ -116,39 +120,48 @@ pub(super) fn add_inter_broker_settings(draft: &mut Draft, broker: &Properties, 
     let listener = broker.inter_broker_listener();
     let Some(protocol) = broker.protocol(listener) else { return };
     if draft.properties.protocol(listener).is_none() {
-        let own = draft.properties.protocol(controller_listener);
+        // Writing the map ends the default protocol of the controller listener, so it is read first and written too.
+        let controller_protocol = draft.properties.protocol(controller_listener);
         map_protocol(draft, listener, protocol, WHY);
-        if let Some(own) = own {
-            map_protocol(draft, controller_listener, own, WHY);
+        if let Some(controller_protocol) = controller_protocol {
+            map_protocol(draft, controller_listener, controller_protocol, WHY);
         }
     }
 
-    let to = listener_prefix(listener);
-    let mechanism = format!("{}.", broker.inter_broker_mechanism().to_lowercase());
+    let prefix = listener_prefix(listener);
+    let mechanism_prefix = format!("{}.", broker.inter_broker_mechanism().to_lowercase());
     let is_wanted = |name: &str| {
         if name.starts_with("ssl.") {
             protocol.ends_with("SSL")
         } else {
-            protocol.starts_with("SASL_") && (name.starts_with("sasl.") || name.starts_with(&mechanism))
+            protocol.starts_with("SASL_")
+                && (name.starts_with("sasl.") || name.starts_with(&mechanism_prefix))
         }
     };
 
+    // The stores and the login of the controller listener.
     let node = draft.properties.clone();
-    let mut own = with_prefix(&node, &listener_prefix(controller_listener));
-    own.retain(|name, _| STORES.iter().any(|store| name.starts_with(store)) || name.starts_with(&mechanism));
+    let mut of_controller = with_prefix(&node, &listener_prefix(controller_listener));
+    of_controller.retain(|name, _| {
+        STORES.iter().any(|store| name.starts_with(store)) || name.starts_with(&mechanism_prefix)
+    });
+
+    // The broker's general security settings, overridden by those of its inter-broker listener.
     let mut of_broker = with_prefix(broker, "");
     of_broker.retain(|name, _| {
         is_listener_setting(name) || keys::find(name).is_some() && name.starts_with("sasl.")
     });
     of_broker.retain(|name, _| !name.starts_with("sasl.mechanism."));
-    of_broker.extend(with_prefix(broker, &to));
+    of_broker.extend(with_prefix(broker, &prefix));
 
-    for mut settings in [own, of_broker] {
-        let now = &draft.properties;
-        let is_there =
-            |name: &str| has_store(now, "", name) || has_store(now, &to, name) || now.get(name).is_some();
-        settings.retain(|name, _| is_wanted(name) && (!is_there(name) || *name == "sasl.enabled.mechanisms"));
-        settings.iter().for_each(|(name, value)| draft.add(&format!("{to}{name}"), value, WHY));
+    // The first source of a setting wins, and a store is never mixed from two sources.
+    for mut settings in [of_controller, of_broker] {
+        let current = &draft.properties;
+        let is_set = |name: &str| {
+            has_store(current, "", name) || has_store(current, &prefix, name) || current.get(name).is_some()
+        };
+        settings.retain(|name, _| is_wanted(name) && (!is_set(name) || *name == "sasl.enabled.mechanisms"));
+        settings.iter().for_each(|(name, value)| draft.add(&format!("{prefix}{name}"), value, WHY));
     }
 }
 

@@ -68,20 +68,25 @@ pub(crate) struct Comparison {
     pub(crate) unknown: Vec<String>,
 }
 
-/// Compares two configurations of a node.
+/// Compares two configurations of a node. Settings whose equality cannot be decided are listed as unknown.
 pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) -> Comparison {
-    let original = pair.iter().position(|node| is_original(node));
-    let is_mixed = original.is_some() && !pair.into_iter().all(is_original);
+    // An original is the file of a broker before the migration.
+    let original_index = pair.iter().position(|node| is_original(node));
+    let has_one_original = original_index.is_some() && !pair.into_iter().all(is_original);
     let has_left_zookeeper = pair.iter().any(|node| node.is_kraft() && !node.is_true(FLAG));
     let nodes = pair.map(|node| if has_left_zookeeper { without_zookeeper(node) } else { node.clone() });
 
     let mut names: BTreeSet<&str> =
         nodes.iter().flat_map(Properties::entries).map(|(key, _)| canonical_key(key)).collect();
-    // The first log directory is the default.
+    // metadata.log.dir defaults to the first log directory, so it can differ although neither file sets it.
     let has_same_directories = canonical_value(pair[0], "log.dirs") == canonical_value(pair[1], "log.dirs");
-    names.extend(has_same_directories.then_some("metadata.log.dir"));
+    if has_same_directories {
+        names.insert("metadata.log.dir");
+    }
     names.retain(|key| !IGNORED.contains(key) && !ADDRESS_KEYS.contains(key));
-    names.retain(|key| original.is_none() || !is_only_for_kraft(key, pair));
+    if original_index.is_some() {
+        names.retain(|key| !is_only_for_kraft(key, pair));
+    }
 
     let mut comparison = Comparison::default();
     for key in names {
@@ -97,12 +102,13 @@ pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) ->
         }
 
         let is_written_alike = written[0].is_some() && written[0] == written[1];
-        let is_same = match (key, original) {
+        let is_same = match (key, original_index) {
             _ if !is_hidden && (values[0] == values[1] || is_written_alike) => Some(true),
             // Without the setting, a broker uses the version of its release.
             (PROTOCOL_VERSION, _) if values.contains(&None) => Some(true),
-            (SUPER_USERS, Some(at)) if is_mixed => {
-                adds_only_controllers(&nodes[at], &nodes[1 - at], intended)
+            (SUPER_USERS, Some(original)) if has_one_original => {
+                let later = 1 - original;
+                adds_only_controllers(&nodes[original], &nodes[later], intended)
             }
             _ => is_same_or_dynamic(key, &values, intended.dynamic),
         };

@@ -59,7 +59,8 @@ impl<'a> KerberosName<'a> {
         Ok(None)
     }
 
-    /// Returns the result of a rule if it matches.
+    /// Applies a rule of the form `RULE:[parts:format](filter)s/from/to/`. Returns the user name, or `None` if the rule
+    /// does not match.
     fn apply(self, rule: &str) -> Result<Option<String>, String> {
         let invalid = || format!("the rule {rule} is invalid or not supported");
         let compile = |pattern: &str| Regex::new(pattern).map_err(|_| invalid());
@@ -74,6 +75,7 @@ impl<'a> KerberosName<'a> {
             return Ok(None);
         }
 
+        // In the format, $0 is the realm, and $1 and $2 are the components of the principal.
         let mut pieces = found["format"].split('$');
         let mut user = pieces.next().unwrap_or_default().to_owned();
         for piece in pieces {
@@ -98,7 +100,7 @@ impl<'a> KerberosName<'a> {
             if to.contains('\\') {
                 return Err(invalid());
             }
-            // In Java, letters after the number of a group are text.
+            // In Java, letters after the number of a group are text, so $1 becomes ${1}.
             let to = compile(r"\$(\d)")?.replace_all(to, "$${$1}");
             // A limit of 0 replaces all matches.
             let limit = if part("all").is_some() { 0 } else { 1 };

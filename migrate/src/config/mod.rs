@@ -262,6 +262,7 @@ struct Cluster {
 /// # Errors
 /// The input does not allow a migration: see [`ConfigError`].
 pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> Result<Files, ConfigError> {
+    // Complete each broker's file with its dynamic configs and logins.
     let secrets = encoder_secrets(given, options.password_secret.as_ref());
     let dynamic = |id| options.model.map(|model| DynamicConfig::of(model, id, &secrets)).unwrap_or_default();
     let brokers = brokers(given, options)?;
@@ -271,26 +272,28 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     let nodes: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
     require_resolved(&nodes)?;
 
+    // Choose the quorum: the given voters, else the bootstrap servers of a planned controller, else a proposal.
     let planned: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
     let version = version(&nodes, &options.version)?;
-    let taken = taken(&brokers, options.model);
+    let taken_ids = taken(&brokers, options.model);
     let mut voters = given_voters(options, &planned);
     let bootstrap = planned.iter().find_map(|node| node.get("controller.quorum.bootstrap.servers"));
     let bootstrap = if voters.is_empty() { bootstrap.map(str::to_owned) } else { None };
     let is_proposed = voters.is_empty() && bootstrap.is_none();
     let mut has_invented_hosts = false;
     if is_proposed {
-        quorum::Proposal { voters, has_invented_hosts } = quorum::propose(&nodes, options.model, &taken);
+        quorum::Proposal { voters, has_invented_hosts } = quorum::propose(&nodes, options.model, &taken_ids);
     }
 
     let ids = voters.iter().map(|voter| voter.id).chain(planned.iter().filter_map(|node| node.node_id()));
-    if let Some(id) = ids.into_iter().find(|id| taken.contains(id)) {
+    if let Some(id) = ids.into_iter().find(|id| taken_ids.contains(id)) {
         return Err(ConfigError::TakenId(id));
     }
 
     let channel = Channel::of(&nodes, &planned);
     let cluster = Cluster { voters, bootstrap, channel, version, directory: options.directory.clone() };
 
+    // Draft the controllers, then the brokers in migration mode. Their rights depend on both.
     let originals: Vec<&Properties> = brokers.values().copied().collect();
     let peers = [nodes, planned.clone()].concat();
     let mut controllers = controllers(&originals, &drafts, &planned, &cluster, options.model);
@@ -310,12 +313,13 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
     }
     rights::grant(&mut controller_drafts, &mut migrating, options.model);
 
+    // Derive the files of the later phases from these drafts.
     let mut files = Vec::new();
     for (id, base, draft) in controllers {
-        let first = finish(Stage::Controllers, true, id, base, draft, mask);
-        let before = &first.properties;
+        let initial = finish(Stage::Controllers, true, id, base, draft, mask);
+        let before = &initial.properties;
         files.push(finish(Stage::Finalize, true, id, before, controller::finalized(before), mask));
-        files.push(first);
+        files.push(initial);
     }
     for ((id, broker), mut draft) in brokers.iter().zip(migrating) {
         leave_logins_in_jaas_file(&mut draft, *id, &options.jaas);
@@ -379,6 +383,7 @@ fn controllers<'a>(
     model: Option<&Model>,
 ) -> Vec<(i32, &'a Properties, Draft)> {
     let brokers: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
+    // A quorum with bootstrap servers lists no voters, so the planned files provide them.
     let mut voters = cluster.voters.clone();
     if voters.is_empty() {
         voters.extend(planned.iter().filter_map(|file| {
@@ -388,15 +393,16 @@ fn controllers<'a>(
     }
 
     let controller = |voter: &Voter| {
+        // The broker on the voter's host is the template, or else the first broker.
         let neighbor = controller::neighbor(&brokers, voter, &voters, model);
-        let at = neighbor.unwrap_or_default();
+        let template = neighbor.unwrap_or(0);
         let (base, mut draft) = match planned.iter().find(|node| node.node_id() == Some(voter.id)) {
-            Some(file) => (*file, controller::completed(file, brokers[at], cluster)),
-            None => (originals[at], controller::derived(drafts[at].clone(), voter, cluster)),
+            Some(file) => (*file, controller::completed(file, brokers[template], cluster)),
+            None => (originals[template], controller::derived(drafts[template].clone(), voter, cluster)),
         };
 
         // Controllers only need the dynamic settings of the inter-broker listener.
-        let prefix = listener_prefix(brokers[at].inter_broker_listener());
+        let prefix = listener_prefix(brokers[template].inter_broker_listener());
         draft.missing.retain(|setting| setting.description.starts_with(&prefix));
         if neighbor.is_none() {
             controller::require_own_identity(&mut draft, &brokers, &voter.host);

@@ -98,6 +98,7 @@ impl<'a> NodeClient<'a> {
         self.derive(server).unwrap_or_else(Principal::Unknown)
     }
 
+    /// Derives the principal of this client on a server. The error is the reason why it is unknown.
     fn derive(&self, server: &Properties) -> Result<Principal, String> {
         let (listener, _) = self.listener.on(server);
         let setting = |key| server.listener_setting(listener, key).filter(|value| !value.is_empty());
@@ -137,10 +138,12 @@ impl<'a> NodeClient<'a> {
             }
             Some(_) if self.uses_kerberos() => {
                 let principal = self.login_name()?;
-                let own = NodeClient::new(server, self.listener).login_name().ok();
-                let realm = own.as_deref().and_then(|own| KerberosName::parse(own).realm);
-                let user =
-                    KerberosName::parse(&principal).user(setting(KERBEROS_RULES).unwrap_or("DEFAULT"), realm);
+                // The realm of the server's own login is taken as its default realm.
+                let server_login = NodeClient::new(server, self.listener).login_name().ok();
+                let default_realm =
+                    server_login.as_deref().and_then(|login| KerberosName::parse(login).realm);
+                let user = KerberosName::parse(&principal)
+                    .user(setting(KERBEROS_RULES).unwrap_or("DEFAULT"), default_realm);
                 match user.map_err(|why| format!("{KERBEROS_RULES} cannot be evaluated: {why}"))? {
                     Some(user) => user,
                     None => return Ok(Principal::Unmapped(principal)),

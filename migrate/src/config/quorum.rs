@@ -90,34 +90,35 @@ pub(super) fn propose(brokers: &[&Properties], model: Option<&Model>, taken_ids:
     let listeners = || {
         brokers.iter().flat_map(|broker| [broker.bound_listeners(), broker.advertised_listeners()].concat())
     };
-    let mut ports: BTreeSet<(String, u16)> = BTreeSet::new();
+
     let mut hosts: Vec<String> = Vec::new();
-    for broker in brokers.iter().filter(|broker| broker.variables().is_none()) {
+    let is_in_container = |broker: &Properties| broker.variables().is_some();
+    for broker in brokers.iter().filter(|broker| !is_in_container(broker)) {
         if let Some(host) = host_of(broker, model)
             && !hosts.iter().any(|known| known == host)
         {
             hosts.push(host.to_owned());
         }
     }
+
     let ids: Vec<i32> = (FIRST_ID..).filter(|id| !taken_ids.contains(id)).take(PROPOSED).collect();
     let has_invented_hosts = hosts.is_empty();
     if has_invented_hosts {
         hosts.extend(ids.iter().map(|id| format!("controller-{id}")));
     }
 
-    let voters = ids
-        .into_iter()
-        .zip(hosts.iter().cycle())
-        .map(|(id, host)| {
-            let is_free = |port: &u16| {
-                !ports.contains(&(normalized(host), *port))
-                    && listeners().all(|listener| listener.port != *port)
-            };
-            let port = (FIRST_PORT..).find(is_free).expect("fewer listeners than ports");
-            ports.insert((normalized(host), port));
-            Voter { id, host: host.clone(), port }
-        })
-        .collect();
+    // With fewer hosts than voters, several voters share a host and need different ports.
+    let mut assigned: BTreeSet<(String, u16)> = BTreeSet::new();
+    let mut voters = Vec::new();
+    for (id, host) in ids.into_iter().zip(hosts.iter().cycle()) {
+        let is_free = |port: &u16| {
+            !assigned.contains(&(normalized(host), *port))
+                && listeners().all(|listener| listener.port != *port)
+        };
+        let port = (FIRST_PORT..).find(is_free).expect("fewer listeners than ports");
+        assigned.insert((normalized(host), port));
+        voters.push(Voter { id, host: host.clone(), port });
+    }
     Proposal { voters, has_invented_hosts }
 }
 

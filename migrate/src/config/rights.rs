@@ -154,6 +154,7 @@ pub(super) fn grant(controllers: &mut [&mut Draft], brokers: &mut [Draft], model
     const ON_CONTROLLERS: &str = "controllers have no ACLs at first, and accept only super users";
     const ON_BROKERS: &str =
         "controllers send requests to brokers in ZooKeeper mode, and no ACL is known to allow it";
+    // Principals are derived from copies, because the drafts change in the loops.
     let planned: Vec<Properties> = controllers.iter().map(|draft| draft.properties.clone()).collect();
     let running: Vec<Properties> = brokers.iter().map(|draft| draft.properties.clone()).collect();
 

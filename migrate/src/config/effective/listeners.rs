@@ -58,16 +58,17 @@ pub fn listener_changes(before: &EffectiveConfig, after: &EffectiveConfig) -> Ve
         let prefix = listener_prefix(listener);
         for (key, _) in before.entries().filter(|(key, _)| is_listener_setting(key)) {
             let name = key.strip_prefix(&prefix).unwrap_or(key);
-            if before.listener_key(listener, name) != key
+            let applies_to_listener = before.listener_key(listener, name) == key;
+            if !applies_to_listener
                 || !is_used(before, listener, key, name)
                 || is_inactive_client_auth(after, key)
             {
                 continue;
             }
 
-            let other_key = after.listener_key(listener, name);
-            let is_missing = after.get(&other_key).is_none();
-            let effect = match is_same(before.get(key), after.or_default(&other_key)) {
+            let key_after = after.listener_key(listener, name);
+            let is_missing = after.get(&key_after).is_none();
+            let effect = match is_same(before.get(key), after.or_default(&key_after)) {
                 Some(true) => continue,
                 None => ListenerEffect::Unknown,
                 Some(false) if is_store_setting(name) => match store_effect(before, after, listener, name) {
@@ -80,6 +81,7 @@ pub fn listener_changes(before: &EffectiveConfig, after: &EffectiveConfig) -> Ve
                 Some(false) => ListenerEffect::KeepsOtherValue,
             };
 
+            // A key without a prefix applies to several listeners, but is reported once.
             if found.iter().all(|change| change.key != key) {
                 found.push(ListenerChange { key: key.to_owned(), is_missing, effect });
             }

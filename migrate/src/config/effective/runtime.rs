@@ -51,9 +51,11 @@ fn thread_pools(old: &Properties, new: &Properties) -> Vec<Violation> {
     resized.collect()
 }
 
+/// Returns the changes of listeners that KRaft rejects at runtime: other advertised addresses, another security
+/// protocol, and a keystore or truststore that is new.
 fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
     let mut found = Vec::new();
-    let source = |node: &Properties| {
+    let address_key = |node: &Properties| {
         if node.get("advertised.listeners").is_some() { "advertised.listeners" } else { "listeners" }
     };
     let advertised = |node: &Properties| -> BTreeSet<String> {
@@ -63,14 +65,16 @@ fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
 
     let before = advertised(old);
     let after = advertised(new);
-    if before != after && !old.is_unresolved(source(old)) && !new.is_unresolved(source(new)) {
-        let only =
+    if before != after && !old.is_unresolved(address_key(old)) && !new.is_unresolved(address_key(new)) {
+        let only_in =
             |one: &BTreeSet<String>, other| one.difference(other).cloned().collect::<Vec<_>>().join(",");
-        let why = match only(&after, &before) {
-            added if added.is_empty() => format!("removes {}", only(&before, &after)),
-            added => format!("advertises {added}"),
+        let added = only_in(&after, &before);
+        let why = if added.is_empty() {
+            format!("removes {}", only_in(&before, &after))
+        } else {
+            format!("advertises {added}")
         };
-        found.push(Violation::of(source(new), format!("{why}, which KRaft allows only in the file")));
+        found.push(Violation::of(address_key(new), format!("{why}, which KRaft allows only in the file")));
     }
 
     for listener in kept_listeners(old, new) {
@@ -80,16 +84,17 @@ fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
             found.push(Violation::of(PROTOCOL_MAP, format!("changes {listener} from {before} to {after}")));
         }
 
-        for sources in [
+        // A store is either a file or PEM text.
+        for store_keys in [
             ["ssl.keystore.location", "ssl.keystore.key"],
             ["ssl.truststore.location", "ssl.truststore.certificates"],
         ] {
-            let set = |node: &Properties| {
-                sources.into_iter().find(|key| node.listener_setting(listener, key).is_some())
+            let configured_key = |node: &Properties| {
+                store_keys.into_iter().find(|key| node.listener_setting(listener, key).is_some())
             };
             if uses_tls(old, listener)
-                && set(old).is_none()
-                && let Some(key) = set(new)
+                && configured_key(old).is_none()
+                && let Some(key) = configured_key(new)
             {
                 let why = "adds a store to a listener that starts without one";
                 found.push(Violation::of(new.listener_key(listener, key), why));

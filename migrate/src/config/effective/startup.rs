@@ -51,6 +51,7 @@ fn values(node: &Properties) -> Vec<Violation> {
     invalid.collect()
 }
 
+/// Checks numeric settings against each other and against Kafka's limits.
 fn limits(node: &Properties) -> Vec<Violation> {
     const MIB: i64 = 1 << 20;
     const OVERRIDES: &str = "max.connections.per.ip.overrides";
@@ -62,7 +63,8 @@ fn limits(node: &Properties) -> Vec<Violation> {
     }
 
     let buffer = number(node, "log.cleaner.dedupe.buffer.size").zip(number(node, "log.cleaner.threads"));
-    if buffer.and_then(|(bytes, threads)| bytes.checked_div(threads)).is_some_and(|bytes| bytes <= MIB) {
+    let bytes_per_thread = buffer.and_then(|(bytes, threads)| bytes.checked_div(threads));
+    if bytes_per_thread.is_some_and(|bytes| bytes <= MIB) {
         found.push(Violation::of(
             "log.cleaner.dedupe.buffer.size",
             "must be more than 1 MiB per cleaner thread",
@@ -87,6 +89,7 @@ fn limits(node: &Properties) -> Vec<Violation> {
     found
 }
 
+/// Checks the controller listener names and the voters. A node with placeholders in its mode or voters is not checked.
 fn quorum(node: &Properties) -> Vec<Violation> {
     const FLAG: &str = "zookeeper.metadata.migration.enable";
     if [FLAG, "process.roles", VOTERS].iter().any(|key| node.is_unresolved(key)) {
@@ -95,7 +98,8 @@ fn quorum(node: &Properties) -> Vec<Violation> {
 
     let mut found = Vec::new();
     let has = |key: &str| !node.list(key).is_empty();
-    if !node.is_kraft() && !node.is_true(FLAG) {
+    let uses_quorum = node.is_kraft() || node.is_true(FLAG);
+    if !uses_quorum {
         if has(CONTROLLER_NAMES) {
             found.push(Violation::of(CONTROLLER_NAMES, format!("needs {FLAG}=true")));
         }
@@ -151,6 +155,7 @@ fn listener_list(node: &Properties, key: &str) -> Vec<Violation> {
     found.into_iter().map(|why| Violation::of(key, why)).collect()
 }
 
+/// Checks that the listeners fit the role of the node, and that the inter-broker listener is usable.
 fn listener_roles(node: &Properties) -> Vec<Violation> {
     let bound = node.bound_listeners();
     let advertised = node.advertised_listeners();
