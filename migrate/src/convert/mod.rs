@@ -121,7 +121,8 @@ fn write_checkpoint(settings: &Settings, records: impl Iterator<Item = MetadataR
     kr_metadata::snapshot::write(&records, LeaderEpoch(0), 0)
 }
 
-/// Converts a cluster's metadata as the driver does.
+/// Converts a cluster's metadata as the driver does. The outcome names the znode at which the driver waits, aborts the
+/// copy, or fails in the synchronization that follows it.
 pub fn convert(model: &Model, settings: &Settings) -> Conversion {
     let mut conversion = Conversion {
         batches: Vec::new(),

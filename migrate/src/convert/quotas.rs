@@ -32,12 +32,14 @@ pub(super) fn copy(model: &Model, batches: &mut Batches) -> Result<(), NodeProbl
     entities(&configs.ips, "/config/ips", "ip", batches)
 }
 
+/// Adds the SCRAM credentials and quotas of all entities of one type. `parent` is the path of their znodes.
 fn entities(
     nodes: &BTreeMap<String, Read<Config>>,
     parent: &str,
     kind: &str,
     batches: &mut Batches,
 ) -> Result<(), NodeProblem> {
+    // An unreadable znode stops the copy before the first entity of this type is written.
     for config in nodes.values() {
         config.as_ref().map_err(Clone::clone)?;
     }
@@ -47,6 +49,7 @@ fn entities(
         let mut config = config.as_ref().map_err(Clone::clone)?.clone();
         let entity = part(kind, name, &path)?;
 
+        // The credentials are removed from the config, so that only quotas remain.
         for known in ScramMechanism::KNOWN {
             let mechanism = known.name();
             let Some(value) = config.remove(mechanism) else { continue };

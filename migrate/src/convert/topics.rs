@@ -41,6 +41,8 @@ pub(super) fn copy(
     Ok(())
 }
 
+/// Adds a record for each partition of a topic to `batch`, with the path of its state. Notes in `conversion` the
+/// brokers with replicas, and a warning for each missing state.
 fn partitions(
     name: &str,
     id: TopicId,
