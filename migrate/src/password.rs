@@ -88,7 +88,7 @@ pub fn decode(encoded: &str, secret: &Secret) -> Result<String, PasswordError> {
 
     let password = std::str::from_utf8(plain).map_err(|_| PasswordError::Secret)?;
     let length = usize::try_from(number("passwordLength")?).unwrap_or(usize::MAX);
-    // Java counts in UTF-16 units.
+    // A wrong secret can yield valid text by chance, so the length is checked too. Java counts in UTF-16 units.
     if password.encode_utf16().count() == length {
         Ok(password.to_owned())
     } else {

@@ -243,7 +243,7 @@ impl Tree {
         };
         tree.nodes = vec![take(top)];
 
-        // Nodes are moved one by one, and their children get new indexes.
+        // Nodes are moved breadth first, with the new list as the queue. Their children get new indexes.
         let mut at = 0;
         while at < tree.nodes.len() {
             let mut children = std::mem::take(&mut tree.nodes[at].children);
@@ -269,10 +269,11 @@ impl Tree {
         acl: impl AsRef<[Acl]>,
         stat: Stat,
     ) -> Result<(), TreeError> {
-        let (parent, name) = split(path)?;
-        while self.last_nodes.pop_if(|(length, _)| &self.last_path[..*length] != parent).is_some() {}
-        let known = self.last_nodes.last().map(|(_, index)| *index);
-        let parent = known.or_else(|| self.find(parent)).ok_or(TreeError::NoParent)?;
+        let (parent_path, name) = split(path)?;
+        // The parent is usually the node created last or one of its ancestors, which saves a search from the root.
+        while self.last_nodes.pop_if(|(length, _)| &self.last_path[..*length] != parent_path).is_some() {}
+        let cached_parent = self.last_nodes.last().map(|(_, index)| *index);
+        let parent = cached_parent.or_else(|| self.find(parent_path)).ok_or(TreeError::NoParent)?;
         if self.nodes[parent as usize].children.contains_key(name) {
             return Err(TreeError::Exists);
         }

@@ -188,7 +188,7 @@ pub fn compare(model: &Model, kraft: &Image, settings: &Settings, mask: &Mask) -
 /// Kind, name and field of a fact.
 type Key = (&'static str, String, String);
 
-/// Everything but partitions and producer ids.
+/// Flattens an image into comparable values by kind, name and field. Leaves out partitions and producer ids.
 fn facts(image: &Image) -> BTreeMap<Key, String> {
     let topics = image
         .topics()
@@ -265,6 +265,8 @@ impl Comparison {
         }
     }
 
+    /// Compares the facts of both sides, counts them, and records the differences with secrets masked. Unless
+    /// `can_decode`, passwords are still encrypted on ZooKeeper's side and are reported as not compared.
     fn facts(
         &mut self,
         zookeeper: &BTreeMap<Key, String>,
@@ -272,30 +274,35 @@ impl Comparison {
         can_decode: bool,
         mask: &Mask,
     ) {
-        let mut passwords = 0;
+        let mut uncompared = 0;
         for key in zookeeper.keys().chain(kraft.keys().filter(|key| !zookeeper.contains_key(key))) {
-            let left = zookeeper.get(key);
-            let right = kraft.get(key);
+            let in_zookeeper = zookeeper.get(key);
+            let in_kraft = kraft.get(key);
             let (kind, _, field) = key;
             *self.compared.entry(kind).or_default() += 1;
-            if left == right {
+            if in_zookeeper == in_kraft {
                 continue;
             }
 
             let is_encrypted = kind.ends_with("config") && is_password(field);
-            if is_encrypted && !can_decode && left.is_some() && right.is_some() {
-                passwords += 1;
+            if is_encrypted && !can_decode && in_zookeeper.is_some() && in_kraft.is_some() {
+                uncompared += 1;
                 continue;
             }
 
             let is_secret = is_encrypted || *kind == CREDENTIAL;
             let shown = |value: &String| if is_secret { mask.fingerprint(value) } else { value.clone() };
-            self.differences.insert(Difference::new(key.clone(), left.map(shown), right.map(shown)));
+            self.differences.insert(Difference::new(
+                key.clone(),
+                in_zookeeper.map(shown),
+                in_kraft.map(shown),
+            ));
         }
 
-        if passwords > 0 {
+        if uncompared > 0 {
             self.open.push(format!(
-                "{passwords} passwords in configurations are encrypted in ZooKeeper, but password.encoder.secret is not given"
+                "{uncompared} passwords in configurations are encrypted in ZooKeeper, but password.encoder.secret is \
+                 not given"
             ));
         }
     }

@@ -83,32 +83,34 @@ pub struct LostAcls {
     pub resources: usize,
 }
 
-/// Reads both stores; resources come in the order in which Kafka migrates them.
+/// Reads the literal and the prefixed ACLs in the order in which Kafka migrates them. Also returns the folders that
+/// Kafka skips, whose ACLs are lost.
 pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
     let mut nodes = BTreeMap::new();
     let mut lost = Vec::new();
     for (pattern_type, store) in STORES {
         for type_name in tree.children(store) {
             // Kafka looks up the canonical type name, regardless of the node's spelling.
-            let number = number(&TYPES, type_name);
-            let proper = format!("{store}/{}", TYPES[usize::from(number.unsigned_abs())]);
-            if proper != format!("{store}/{type_name}") {
-                let path = format!("{store}/{type_name}");
-                let resources = tree.children(&path).count();
-                lost.push(LostAcls { path, resources });
+            let resource_type = number(&TYPES, type_name);
+            let canonical_path = format!("{store}/{}", TYPES[usize::from(resource_type.unsigned_abs())]);
+            let written_path = format!("{store}/{type_name}");
+            if written_path != canonical_path {
+                let resources = tree.children(&written_path).count();
+                lost.push(LostAcls { path: written_path, resources });
             }
 
-            for name in tree.children(&proper) {
-                let path = format!("{proper}/{name}");
+            for name in tree.children(&canonical_path) {
+                let path = format!("{canonical_path}/{name}");
                 let node = tree.get(&path).expect("it was listed");
-                let read = match number {
+                let read = match resource_type {
                     FILTER_ANY => Err("has the type Any".to_owned()),
                     _ => entries(node.data.as_deref()),
                 };
                 let entries = read.map_err(|why| NodeProblem { path: path.clone(), why });
-                let order = (number, pattern_type, name.to_owned());
+                // Two spellings of a type lead to the same znodes. The map keeps each once.
+                let resource = (resource_type, pattern_type, name.to_owned());
                 let name = name.to_owned();
-                nodes.insert(order, AclNode { path, resource_type: number, pattern_type, name, entries });
+                nodes.insert(resource, AclNode { path, resource_type, pattern_type, name, entries });
             }
         }
     }
@@ -120,6 +122,7 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
         lost.push(LostAcls { path, resources });
     }
 
+    // Kafka orders by resource type and pattern type, then by name in descending order.
     let mut nodes: Vec<AclNode> = nodes.into_values().collect();
     nodes.sort_by(|a, b| {
         let order = (a.resource_type, a.pattern_type).cmp(&(b.resource_type, b.pattern_type));
@@ -142,6 +145,7 @@ pub(crate) fn describe(acl: &AccessControlEntryRecord) -> (String, String) {
     (resource, format!("{} {permission} {operation} from {}", acl.principal, acl.host))
 }
 
+/// Parses the ACLs of one resource, and counts duplicates. Data that is not JSON has no ACLs and is marked as junk.
 fn entries(data: Option<&[u8]>) -> Result<AclEntries, String> {
     let object = match Json::read(data) {
         Json::Null => return Ok(AclEntries::default()),

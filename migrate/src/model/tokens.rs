@@ -37,6 +37,7 @@ pub(super) fn read(tree: &Tree) -> BTreeMap<String, Read<Option<Token>>> {
     children(tree, TOKENS, |node, _| token(node.data.as_deref()))
 }
 
+/// Parses the data of a token's znode. Returns `None` if it is empty or not JSON.
 fn token(data: Option<&[u8]>) -> Result<Option<Token>, String> {
     if data.is_none_or(<[u8]>::is_empty) {
         return Ok(None);
@@ -47,21 +48,22 @@ fn token(data: Option<&[u8]>) -> Result<Option<Token>, String> {
         return Err(format!("has version {version}, but only versions up to 3 are supported"));
     }
 
-    let decoded = |text: &str| {
+    let decode_principal = |text: &str| {
         let decoded =
             java::url_decode(text).ok_or_else(|| format!("has an invalid encoded principal {text:?}"));
         decoded.and_then(|text| principal(&text))
     };
-    let owner = decoded(object.text("owner")?)?;
-    let requester = if version >= 3 { decoded(object.text("tokenRequester")?)? } else { owner.clone() };
+    let owner = decode_principal(object.text("owner")?)?;
+    let requester =
+        if version >= 3 { decode_principal(object.text("tokenRequester")?)? } else { owner.clone() };
 
     let renewers = object.array("renewers")?;
-    let text = |value: &serde_json::Value| match value.as_str() {
-        Some(text) => decoded(text),
+    let decode_renewer = |value: &serde_json::Value| match value.as_str() {
+        Some(text) => decode_principal(text),
         None => Err(other("renewers", value, "a string")),
     };
     Ok(Some(Token {
-        renewers: renewers.iter().map(text).collect::<Result<_, _>>()?,
+        renewers: renewers.iter().map(decode_renewer).collect::<Result<_, _>>()?,
         issued_ms: object.long("issueTimestamp")?,
         expires_ms: object.long("expiryTimestamp")?,
         max_ms: object.long("maxTimestamp")?,

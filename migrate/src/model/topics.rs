@@ -73,6 +73,7 @@ pub(super) fn with_invalid_id(tree: &Tree, topics: &BTreeMap<String, Read<Topic>
     invalid.map(|(name, _)| name.clone()).collect()
 }
 
+/// Parses the znode of a topic at `path`, and reads the states of its partitions from the tree.
 fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {
     let Some(object) = Json::read(node.data.as_deref()).object()? else {
         return Ok(Topic { is_junk: true, ..Topic::default() });
@@ -81,32 +82,37 @@ fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {
     let adding = object.object("adding_replicas")?;
     let removing = object.object("removing_replicas")?;
 
+    let partitions_node = tree.child(node, "partitions");
+    let read_state = |number: i32| {
+        // The fast parser handles the usual states. The general one handles the rest, and explains errors.
+        let state_node =
+            partitions_node.and_then(|all| tree.child(tree.child(all, &number.to_string())?, "state"));
+        match state_node.and_then(usual_state) {
+            Some(state) => Some(Ok(state)),
+            None => state(tree, &format!("{path}/partitions/{number}/state")),
+        }
+    };
+
     let mut topic = Topic { id, ..Topic::default() };
-    let partitions = tree.child(node, "partitions");
     for (key, value) in object.object("partitions")?.into_iter().flatten() {
         let number = java::parse_int(key).ok_or_else(|| format!("has a partition {key:?}"))?;
-        let moving = |list: Option<&Map<String, Value>>| {
+        let moving_replicas = |list: Option<&Map<String, Value>>| {
             list.and_then(|list| list.get(key)).map_or(Ok(Vec::new()), |value| replicas(key, value))
         };
         let assignment = Assignment {
             replicas: replicas(key, value)?,
-            adding: moving(adding)?,
-            removing: moving(removing)?,
-            state: partitions
-                .and_then(|all| usual_state(tree.child(tree.child(all, &number.to_string())?, "state")?))
-                .map_or_else(
-                    || state(tree, &format!("{path}/partitions/{number}/state")),
-                    |state| Some(Ok(state)),
-                ),
+            adding: moving_replicas(adding)?,
+            removing: moving_replicas(removing)?,
+            state: read_state(number),
         };
         topic.partitions.insert(PartitionId(number), assignment);
     }
 
-    let assigned = |name: &str| {
+    let is_assigned = |name: &str| {
         java::parse_int(name).is_some_and(|number| topic.partitions.contains_key(&PartitionId(number)))
     };
     let nodes = tree.children(&format!("{path}/partitions"));
-    topic.outside = nodes.filter(|name| !assigned(name)).map(str::to_owned).collect();
+    topic.outside = nodes.filter(|name| !is_assigned(name)).map(str::to_owned).collect();
     Ok(topic)
 }
 

@@ -56,20 +56,21 @@ impl Comparison {
         let on_brokers = of_brokers(reported);
         for key in in_log.keys().chain(on_brokers.keys()).collect::<BTreeSet<_>>() {
             let (kind, _, field) = key;
-            let left = on_brokers.get(key);
-            let right = in_log.get(key);
-            let is_same_setting = match (*kind, left, right) {
+            let actual = on_brokers.get(key);
+            let expected = in_log.get(key);
+            let is_same_setting = match (*kind, actual, expected) {
                 // Brokers list only some of their own settings.
                 (BROKER_CONFIG, None, _) => true,
-                (BROKER_CONFIG, Some(left), Some(right)) => is_same_value(field, left, right),
+                (BROKER_CONFIG, Some(actual), Some(expected)) => is_same_value(field, actual, expected),
                 _ => false,
             };
-            if left == right || is_same_setting {
+            if actual == expected || is_same_setting {
                 continue;
             }
-            self.brokers.insert(Difference::new(key.clone(), left.cloned(), right.cloned()));
+            self.brokers.insert(Difference::new(key.clone(), actual.cloned(), expected.cloned()));
         }
 
+        // A dynamic config can be in the log, while the broker uses another value.
         for (target, entries) in &reported.configs {
             if let ConfigTarget::Broker(id) = target {
                 self.brokers.extend(entries.iter().filter_map(|entry| not_in_effect(*id, entry, log)));
@@ -110,6 +111,7 @@ fn is_same_value(name: &str, one: &str, other: &str) -> bool {
     configs::is_same_broker_value(name, one, other) || other.contains("${")
 }
 
+/// Flattens the metadata that the brokers reported into facts with the same keys as those of the log.
 fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
     let topics = reported.topics.iter().filter(|topic| !topic.partitions.is_empty()).flat_map(|topic| {
         let id = topic.id.map(|id| (("topic", topic.name.clone(), "id".to_owned()), id.to_string()));
@@ -170,9 +172,9 @@ fn configured(target: &ConfigTarget) -> (&'static str, String) {
 
 /// Returns the facts of the log, limited to the parts that brokers reported.
 fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
-    let configs: BTreeSet<(&str, String)> =
+    let described_resources: BTreeSet<(&str, String)> =
         reported.configs.iter().map(|(target, _)| configured(target)).collect();
-    let secret: BTreeSet<Key> = reported
+    let hidden_configs: BTreeSet<Key> = reported
         .configs
         .iter()
         .flat_map(|(target, entries)| {
@@ -189,25 +191,29 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
             is_visible(name) && log.topic_by_name(name).is_some_and(|topic| !topic.partitions.is_empty())
         }
         "topic config" | BROKER_CONFIG => {
-            !is_password(field) && configs.contains(&(*kind, name.clone())) && !secret.contains(key)
+            !is_password(field)
+                && described_resources.contains(&(*kind, name.clone()))
+                && !hidden_configs.contains(key)
         }
         "quota" => reported.quotas.is_some(),
         "acl" => reported.acls.is_some(),
         _ => false,
     };
 
-    let plain = facts(log).into_iter().filter(|(key, _)| is_reported(key));
+    let reported_facts = facts(log).into_iter().filter(|(key, _)| is_reported(key));
     let partitions = log.topics().filter(|topic| is_visible(&topic.name)).flat_map(|topic| {
         topic.partitions.iter().flat_map(move |(number, partition)| {
             of_partition(&format!("{}-{number}", topic.name), &partition.replicas, partition.leader)
         })
     });
+
+    // Of a credential, brokers report only the number of iterations.
     let scram = reported.users.is_some().then(|| log.scram());
     let credentials = scram.into_iter().flatten().map(|((mechanism, user), credential)| {
         let key = (CREDENTIAL, user.clone(), ScramMechanism::from_wire(*mechanism).name().to_owned());
         (key, credential.iterations.to_string())
     });
-    plain.chain(partitions).chain(credentials).collect()
+    reported_facts.chain(partitions).chain(credentials).collect()
 }
 
 fn of_partition(name: &str, replicas: &[NodeId], leader: Option<NodeId>) -> [(Key, String); 2] {
