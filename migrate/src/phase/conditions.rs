@@ -324,6 +324,7 @@ impl Situation<'_> {
         })
     }
 
+    /// Requires all replicas to be in sync, except in waived partitions and on brokers that need not be in service.
     pub(super) fn partitions(&self) -> Condition {
         const WHAT: &str = "every partition has a leader and all replicas in sync";
         if self.is_only_broker() {
@@ -338,10 +339,11 @@ impl Situation<'_> {
         let waived: BTreeSet<&String> = waived.map(|finding| &finding.symptom.subject).collect();
         let unhealthy =
             health.out_of_sync.iter().filter(|(_, ids)| !ids.iter().all(|id| self.is_excused(*id)));
-        let (accepted, bad): (Vec<&String>, Vec<&String>) =
+        let (accepted, blocking): (Vec<&String>, Vec<&String>) =
             unhealthy.map(|(name, _)| name).partition(|name| waived.contains(name));
 
-        if bad.is_empty() && !self.silent_brokers().is_empty() {
+        // A good result is unknown if the ISRs may be stale or topics may be hidden.
+        if blocking.is_empty() && !self.silent_brokers().is_empty() {
             return Condition::new(
                 "T08",
                 WHAT,
@@ -349,18 +351,18 @@ impl Situation<'_> {
                 "a broker that does not answer stays in the ISR for a while",
             );
         }
-        if bad.is_empty()
+        if blocking.is_empty()
             && let Some(hidden) = health.hidden.as_deref()
         {
             return Condition::new("T08", WHAT, None, hidden);
         }
 
-        let seen = match (bad.is_empty(), accepted.is_empty()) {
+        let seen = match (blocking.is_empty(), accepted.is_empty()) {
             (true, true) => "all are in sync".to_owned(),
             (true, false) => format!("not in sync, but waived: {}", list(&accepted)),
-            (false, _) => format!("not in sync: {}", list(&bad)),
+            (false, _) => format!("not in sync: {}", list(&blocking)),
         };
-        Condition::new("T08", WHAT, Some(bad.is_empty()), seen)
+        Condition::new("T08", WHAT, Some(blocking.is_empty()), seen)
     }
 
     pub(super) fn troubles(&self) -> Condition {

@@ -335,6 +335,7 @@ fn evidence(facts: &Facts) -> Vec<String> {
     observed
 }
 
+/// Describes `/controller`, `/migration` and `/brokers/ids` in one line of evidence each.
 fn of_zookeeper(zookeeper: &ZooKeeper, now_ms: i64) -> Vec<String> {
     let controller = match &zookeeper.controller {
         None => "does not exist".to_owned(),

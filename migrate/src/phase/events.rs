@@ -28,27 +28,28 @@ impl MigrationEvent {
 
 /// Compares a poll with the previous one. On the first poll, everything is new.
 pub fn events(before: Option<(&Facts, &Assessment)>, now: (&Facts, &Assessment)) -> Vec<MigrationEvent> {
-    let was = before.map(|(_, assessment)| assessment);
-    let (facts, is) = now;
+    let previous = before.map(|(_, assessment)| assessment);
+    let (facts, current) = now;
 
     let mut found = Vec::new();
-    if was.is_none_or(|was| was.phase != is.phase) {
-        let text = match is.phase {
+    if previous.is_none_or(|previous| previous.phase != current.phase) {
+        let text = match current.phase {
             Some(phase) => format!("{phase}: {}", phase.meaning()),
-            None => format!("unknown: {}", is.evidence.last().map_or("no data", String::as_str)),
+            None => format!("unknown: {}", current.evidence.last().map_or("no data", String::as_str)),
         };
         found.push(MigrationEvent::new("phase", None, text));
     }
 
     found.extend(of_nodes(before.map(|(old_facts, _)| old_facts), facts));
-    if was.is_none_or(|was| was.brokers_to_come != is.brokers_to_come) && !is.brokers_to_come.is_empty() {
-        found.push(MigrationEvent::new("to-come", None, list(&is.brokers_to_come)));
+    let to_come = &current.brokers_to_come;
+    if previous.is_none_or(|previous| previous.brokers_to_come != *to_come) && !to_come.is_empty() {
+        found.push(MigrationEvent::new("to-come", None, list(to_come)));
     }
-    found.extend(of_dual_write(was, is));
+    found.extend(of_dual_write(previous, current));
 
     let none = Vec::new();
-    let old = was.map_or(&none, |was| &was.troubles);
-    let new = &is.troubles;
+    let old = previous.map_or(&none, |previous| &previous.troubles);
+    let new = &current.troubles;
     // The text of a problem contains changing numbers, so it is identified by its check and urgency.
     let is_in = |list: &[super::Trouble], one: &super::Trouble| {
         list.iter().any(|other| (other.check, other.urgency) == (one.check, one.urgency))

@@ -240,10 +240,12 @@ fn is_done(now: &Situation<'_>) -> bool {
     }
 }
 
-/// A step begins in one phase, and an interrupted step continues in the phases that it has led to.
+/// Requires a phase that allows the request. A step begins in one phase, and an interrupted step continues in the
+/// phases that it has led to. `is_done` means that the node already has what the step gives it.
 fn phase(now: &Situation<'_>, is_done: bool) -> Condition {
     use Phase::{Brokers, Controllers, Copy, DualWrite, Final, Hybrid, ZooKeeper};
-    let (phases, what): (&[Phase], _) = match (now.request.goal, now.request.subject.is_some()) {
+    let is_for_one_node = now.request.subject.is_some();
+    let (phases, what): (&[Phase], _) = match (now.request.goal, is_for_one_node) {
         (Goal::Controllers, false) => (&[ZooKeeper], "the phase is A: no migration has begun"),
         (Goal::Controllers, true) => {
             (&[ZooKeeper, Controllers], "the phase is A or B: no broker is in migration mode")

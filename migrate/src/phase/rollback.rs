@@ -60,9 +60,14 @@ pub(super) fn health(now: &Situation<'_>) -> Vec<Condition> {
         (Goal::Handover, subject) => {
             all.extend([now.brokers_answer(), replica_holders_answer(now)]);
             // Controllers without a leader change nothing any more, and the cluster needs a broker to take over.
-            let is_serving = facts.quorum.as_ref().is_some_and(|q| q.leader.is_some() || q.refusal.is_some());
+            // A refusal to describe the quorum hides the leader, so there may be one.
+            let is_serving = facts
+                .quorum
+                .as_ref()
+                .is_some_and(|quorum| quorum.leader.is_some() || quorum.refusal.is_some());
             let is_copied = now.assessment.phase != Some(Phase::Copy);
-            if subject.is_none() && is_serving && is_copied && !request.is_unsafe {
+            let is_start_of_step = subject.is_none();
+            if is_start_of_step && is_serving && is_copied && !request.is_unsafe {
                 all.extend([now.partitions(), now.dual_write(), now.sides_are_equal()]);
             }
         }
@@ -90,7 +95,8 @@ fn is_led_by_kraft(facts: &Facts) -> bool {
         || !in_kraft_mode(facts).is_empty()
 }
 
-/// Needs proof, because ZooKeeper looks the same in phase G as in phase F with stopped controllers.
+/// Requires that the migration is not finalized. This needs proof, because ZooKeeper looks the same in phase G as in
+/// phase F with stopped controllers.
 fn is_reversible(now: &Situation<'_>) -> Condition {
     const WHAT: &str = "the phase is not G: the migration can be rolled back";
     let condition = |holds, seen: &str| Condition::new(WRONG_PHASE.id, WHAT, holds, seen);
@@ -114,13 +120,15 @@ fn is_reversible(now: &Situation<'_>) -> Condition {
         return condition(Some(false), &seen);
     }
 
-    let is_current = facts.log.as_ref().and_then(LogFacts::committed).is_some() && now.old_log().is_none();
+    // Each of these three proves that the migration is not finalized.
+    let has_current_log =
+        facts.log.as_ref().and_then(LogFacts::committed).is_some() && now.old_log().is_none();
     let answers = || facts.nodes.iter().filter_map(|node| node.seen.as_ref().ok());
     let is_zookeeper_only =
         answers().any(|seen| seen.mode() == Mode::ZooKeeper) && in_kraft_mode(facts).is_empty();
     let is_uncopied = zookeeper.migration().is_some_and(|node| node.metadata_offset <= 0)
         && in_kraft_mode(facts).is_empty();
-    if is_current || is_zookeeper_only || is_uncopied {
+    if has_current_log || is_zookeeper_only || is_uncopied {
         let phase = now.assessment.phase.map(|phase| phase.to_string());
         return condition(Some(true), phase.as_deref().unwrap_or("no broker runs in KRaft mode"));
     }

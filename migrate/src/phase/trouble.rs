@@ -237,11 +237,17 @@ fn no_controller(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     })
 }
 
-/// From the copy on the controllers' quorum leads the cluster; before it, a broker does.
+/// Detects a controller quorum without a leader. This is an alarm only from the copy on: before it, a broker controls
+/// the cluster.
 fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
-    facts.quorum.as_ref().filter(|quorum| quorum.leader.is_none() && quorum.refusal.is_none())?;
-    let controllers = || facts.nodes.iter().filter(|node| node.is_controller);
-    let is_silent = controllers().all(|node| node.seen.is_err());
+    let quorum = facts.quorum.as_ref()?;
+    // After a refusal to describe the quorum, the leader is unknown.
+    if quorum.leader.is_some() || quorum.refusal.is_some() {
+        return None;
+    }
+
+    let mut controllers = facts.nodes.iter().filter(|node| node.is_controller);
+    let is_silent = controllers.all(|node| node.seen.is_err());
 
     let (urgency, what, remedy) = match assessment.phase? {
         // Controllers create /migration when they start, even if they never elect a leader.
@@ -417,16 +423,16 @@ fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
         since.is_some_and(|since| facts.now_ms - since > MAX_IDLE_MS) && !log.brokers.contains_key(id)
     };
     let seen = facts.nodes.iter().filter_map(|node| Some((node.id?, node.seen.as_ref().ok()?)));
-    let tried = seen.filter(|(_, seen)| seen.mode() == Mode::ZooKeeper && seen.is_migration_ready);
-    let waiting: Vec<_> = tried.filter(|(id, _)| is_waiting(id)).collect();
+    let migrating = seen.filter(|(_, seen)| seen.mode() == Mode::ZooKeeper && seen.is_migration_ready);
+    let waiting: Vec<_> = migrating.filter(|(id, _)| is_waiting(id)).collect();
     let ids = list(waiting.iter().map(|(id, _)| id));
 
     let level = log.metadata_version;
-    let other_protocol = |seen: &KafkaNode| {
+    let mismatched_protocol = |seen: &KafkaNode| {
         let protocol = seen.settings.as_ref()?.get("inter.broker.protocol.version")?;
         (version_level(protocol) != level).then(|| protocol.clone())
     };
-    if let Some(protocol) = waiting.iter().find_map(|(_, seen)| other_protocol(seen)) {
+    if let Some(protocol) = waiting.iter().find_map(|(_, seen)| mismatched_protocol(seen)) {
         let formatted = level.and_then(version_name).unwrap_or("another version");
         let what = format!(
             "brokers {ids} cannot register: their inter.broker.protocol.version is {protocol}, but the controllers were \
