@@ -43,7 +43,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         clean_up(cluster),
     ];
     for (before, blocker) in cluster.blockers {
-        let step = match before {
+        let index = match before {
             timeline::Step::Prepare => 0,
             timeline::Step::Controllers => 1,
             timeline::Step::Migrate => 2,
@@ -51,7 +51,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
             timeline::Step::Finalize => 4,
             timeline::Step::Later => 5,
         };
-        steps[step].blockers.push(blocker.clone());
+        steps[index].blockers.push(blocker.clone());
     }
 
     let is_measured = cluster.restart_seconds.is_some();
@@ -89,6 +89,7 @@ fn way_back(cluster: &Cluster<'_>, summary: &str, from: Phase) -> String {
     }
 }
 
+/// Returns step 0: the checks and backups before anything is changed.
 fn prepare(cluster: &Cluster<'_>) -> Step {
     let actions = vec![
         remark("all brokers run Kafka 3.9.2 or a newer 3.9, with the same inter.broker.protocol.version"),

@@ -119,18 +119,19 @@ impl End {
     }
 }
 
+/// Lists the brokers that still run in ZooKeeper mode, and the znodes to delete once the migration is over.
 fn in_zookeeper(facts: &Facts<'_>) -> Vec<CleanupStep> {
-    let old = |subject: String| {
+    let zookeeper_broker = |subject: String| {
         let fix = "restart it in KRaft mode: it is disconnected since the controllers left the migration";
         to_do(Severity::Blocker, subject, "this broker runs in ZooKeeper mode", fix)
     };
     let Some((tree, model)) = facts.zookeeper else {
         let nodes = facts.nodes.iter().filter(|node| node.mode() == Mode::ZooKeeper);
-        return nodes.map(|node| old(node.name())).collect();
+        return nodes.map(|node| zookeeper_broker(node.name())).collect();
     };
 
     let mut found: Vec<CleanupStep> =
-        model.brokers.keys().map(|id| old(format!("/brokers/ids/{id}"))).collect();
+        model.brokers.keys().map(|id| zookeeper_broker(format!("/brokers/ids/{id}"))).collect();
     let precondition = match End::of(facts, model) {
         // The data in ZooKeeper is still needed, by the cluster or for a rollback.
         End::Open(why) => {
@@ -194,6 +195,7 @@ fn defaults(nodes: &[Properties]) -> impl Iterator<Item = CleanupStep> {
     })
 }
 
+/// Lists what the metadata log shows to be left: an old metadata version, and topic configs that Kafka 4 rejects.
 fn of_log(log: &MetadataLog) -> Vec<CleanupStep> {
     let image = image(log);
     let mut found = Vec::new();

@@ -149,12 +149,15 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
 /// Returns the changes with which the new release behaves like the old one.
 fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     let mut settings = Vec::new();
-    if facts.broker_files().map(|file| file.get(PROTOCOL_VERSION)).min().flatten().is_none() {
+    let is_version_pinned = facts.broker_files().next().is_some()
+        && facts.broker_files().all(|file| file.get(PROTOCOL_VERSION).is_some());
+    if !is_version_pinned {
         let line = software.line.map(|(major, minor)| format!("{major}.{minor}"));
         let version = software.protocol.clone().or(line).unwrap_or_else(|| "CURRENT_VERSION".to_owned());
         settings.push(format!("every broker: {PROTOCOL_VERSION}={version}"));
     }
 
+    // Kafka 3.0 removed settings, among them the default quotas in the file. An unknown release counts as older.
     let mut quotas = BTreeSet::new();
     if software.line < Some((3, 0)) {
         for file in facts.broker_files() {

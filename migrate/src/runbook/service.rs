@@ -12,6 +12,7 @@ pub fn controller_services(cluster: &Cluster<'_>) -> Vec<(String, String)> {
     services
 }
 
+/// Returns the file name and the text of the systemd unit for one controller.
 fn service(cluster: &Cluster<'_>, file: &File) -> (String, String) {
     let layout = cluster.layout();
     let name = cluster.for_node(file, &layout.controller_service);
