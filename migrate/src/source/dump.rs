@@ -192,6 +192,7 @@ impl<'de> Visitor<'de> for Document {
                 "taken_ms" => dump.taken_ms = map.next_value()?,
                 "unreadable" => unreadable = map.next_value::<Vec<String>>()?,
                 "nodes" => map.next_value_seed(&mut nodes)?,
+                // The plain format has its nodes at the top level.
                 path if path.starts_with('/') => {
                     let node = map.next_value()?;
                     nodes.put(key, &node).map_err(M::Error::custom)?;

@@ -139,6 +139,7 @@ impl LogFacts {
         }
     }
 
+    /// Applies a record that registers, unregisters, fences or unfences a broker. Other records are ignored.
     fn take_broker(&mut self, at_ms: i64, record: &MetadataRecord) {
         let (id, is_fenced) = match record {
             MetadataRecord::RegisterBroker(broker) => {

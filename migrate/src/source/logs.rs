@@ -117,12 +117,15 @@ impl Logs {
         }
     }
 
+    /// Records what one line of a log file shows. Lines must be added in order.
     fn add_line(&mut self, file: &str, line: &str) {
+        // A fault is added one line late, because its cause may follow it.
         if let Some((fault_file, kind, fault)) = self.fault.take() {
             self.add_fault(fault_file, kind, &fault, line);
         }
 
         if line.contains(STARTED) {
+            // Only problems since the last start count.
             self.faults.remove(file);
             self.retries.remove(file);
         } else if let Some((_, rest)) =

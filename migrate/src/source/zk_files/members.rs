@@ -48,33 +48,39 @@ impl Members {
     /// Returns the error of the first server if no server has a readable tree.
     pub fn load(&self) -> Result<(&Path, Loaded), ZkFilesError> {
         let mut newest: Option<(&Path, Loaded)> = None;
-        let mut failure = None;
-        let mut older = Vec::new();
+        let mut first_error = None;
         let mut notes = Vec::new();
+        // Notes about trees that were the newest until a later server replaced them.
+        let mut replaced_notes = Vec::new();
         for (path, files) in &self.members {
-            match (files.load(), newest.take()) {
-                (Err(error), before) => {
+            let loaded = match files.load() {
+                Ok(loaded) => loaded,
+                Err(error) => {
                     notes.push(format!("ignoring {}: {}", path.display(), with_causes(&error)));
-                    failure.get_or_insert(error);
-                    newest = before;
+                    first_error.get_or_insert(error);
+                    continue;
                 }
-                (Ok(loaded), Some(before)) if loaded.zxid <= before.1.zxid => {
-                    notes.extend(compare(&before, (path, &loaded)));
-                    newest = Some(before);
-                }
-                (Ok(loaded), before) => {
-                    let loaded = (path.as_path(), loaded);
-                    older.extend(before.iter().flat_map(|before| compare(&loaded, (before.0, &before.1))));
-                    newest = Some(loaded);
-                }
+            };
+
+            if let Some(newest @ (_, newest_loaded)) = &newest
+                && loaded.zxid <= newest_loaded.zxid
+            {
+                notes.extend(compare(newest, (path, &loaded)));
+                continue;
             }
+
+            let newer = (path.as_path(), loaded);
+            if let Some((older_path, older)) = &newest {
+                replaced_notes.extend(compare(&newer, (older_path, older)));
+            }
+            newest = Some(newer);
         }
 
         let Some((path, mut loaded)) = newest else {
-            return Err(failure.expect("at least one directory was read, and all failed"));
+            return Err(first_error.expect("at least one directory was read, and all failed"));
         };
         loaded.notes.extend(notes);
-        loaded.notes.extend(older);
+        loaded.notes.extend(replaced_notes);
         Ok((path, loaded))
     }
 }

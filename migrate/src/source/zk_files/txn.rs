@@ -122,12 +122,14 @@ fn change<R: Read>(reader: &mut JuteReader<R>, kind: i32, session: i64) -> Resul
             let data = reader.buffer()?;
             let acl = reader.acl()?;
             let is_ephemeral = matches!(kind, op_code::CREATE | op_code::CREATE2) && reader.bool()?;
+            // Old releases do not write the parent's child version, and -1 means that it is unknown.
             let parent_cversion = match reader.i32() {
                 Ok(-1) | Err(JuteError::Truncated { .. }) => None,
                 Ok(version) => Some(version),
                 Err(error) => return Err(error),
             };
 
+            // ZooKeeper encodes the type of a node in its owner. For a TTL node, the lower bytes hold the TTL.
             let owner = match kind {
                 op_code::CREATE_CONTAINER => CONTAINER,
                 op_code::CREATE_TTL => (TTL_MARK << 56) | (reader.i64()? & 0x00ff_ffff_ffff_ffff),
@@ -205,6 +207,8 @@ impl Replay {
         }
     }
 
+    /// Applies the change of one znode to the tree, and tracks ephemeral nodes by session. A change that does not fit
+    /// the tree is skipped, because the snapshot may be ahead of the log.
     fn change(&mut self, change: &Change, at: &Transaction) {
         match change {
             Change::Create { path, data, acl, owner, parent_cversion } => {
@@ -222,6 +226,7 @@ impl Replay {
                     Ok(()) if is_session(*owner) => {
                         self.ephemerals.entry(*owner).or_default().insert(path.clone());
                     }
+                    // The snapshot may contain the node, but not yet the update of its parent.
                     Ok(()) | Err(TreeError::Exists) => {}
                     Err(_) => return,
                 }

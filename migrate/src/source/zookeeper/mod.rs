@@ -197,13 +197,14 @@ impl ZooKeeper {
         }
     }
 
+    /// Reads the whole tree, or only `part` of it. If a server fails, starts again with a session on the next one.
     async fn walk(
         &mut self,
         part: Option<PhaseNodes>,
         mut observe: impl FnMut(Progress),
     ) -> Result<Reading, ZooKeeperError> {
         // A session from an earlier call may have ended in the meantime.
-        let mut tries = self.options.servers.len() + usize::from(self.session.is_some());
+        let mut tries_left = self.options.servers.len() + usize::from(self.session.is_some());
         // Reading only a part is quick. Between two calls, events for the open session would accumulate on the server.
         let mut can_watch = part.is_none();
         loop {
@@ -220,8 +221,8 @@ impl ZooKeeper {
                 // Servers before 3.6 close the connection when they receive a request for a recursive watch.
                 Ok(None) => can_watch = false,
                 Err(error) => {
-                    tries -= 1;
-                    if tries == 0 || !error.is_server_specific() {
+                    tries_left -= 1;
+                    if tries_left == 0 || !error.is_server_specific() {
                         return Err(error);
                     }
                 }
@@ -265,7 +266,8 @@ fn absolute(chroot: &str, path: &str) -> String {
     }
 }
 
-/// Reads the tree over a session. Returns `None` if the server does not support recursive watches.
+/// Reads the tree over a session, with at most `in_flight` pending requests. With `can_watch`, nodes that change
+/// meanwhile are read again. Returns `None` if the server does not support recursive watches.
 async fn read(
     session: &mut Session,
     chroot: &str,
@@ -286,7 +288,7 @@ async fn read(
     let mut pending: VecDeque<(i32, Question)> = VecDeque::with_capacity(in_flight);
     let mut first_zxid = None;
     let mut zxid = 0;
-    let mut answered = began;
+    let mut last_response_at = began;
     let failed = |address: &Address, source| ZooKeeperError::Walk {
         address: address.clone(),
         chroot: absolute(chroot, "/"),
@@ -300,11 +302,12 @@ async fn read(
             session.flush().await?;
         }
         observe(Progress { nodes: walk.nodes(), in_flight: pending.len() });
-        if pending.is_empty() && !walk.again() {
-            break;
-        }
         if pending.is_empty() {
-            continue;
+            let has_changed_nodes = walk.again();
+            if has_changed_nodes {
+                continue;
+            }
+            break;
         }
 
         let packet = session.receive().await?;
@@ -314,7 +317,7 @@ async fn read(
                 walk.changed(path).map_err(|source| failed(session.address(), source))?;
             }
             // Events do not count as responses: a server that sends only events also runs into the timeout.
-            session.expect_since(answered)?;
+            session.expect_since(last_response_at)?;
             continue;
         }
 
@@ -323,7 +326,7 @@ async fn read(
             return Err(session.out_of_order(packet.xid));
         }
         zxid = packet.zxid;
-        answered = Instant::now();
+        last_response_at = Instant::now();
         first_zxid.get_or_insert(zxid);
         walk.take(question, &packet).map_err(|source| failed(session.address(), source))?;
     }
@@ -336,6 +339,7 @@ async fn read(
         server: session.address().clone(),
         first_zxid,
         zxid,
+        // Without a watch, only an unchanged zxid proves that nothing changed during the read.
         is_consistent: is_settled && (is_watching || first_zxid == zxid),
         left_out,
         took: began.elapsed(),

@@ -160,38 +160,41 @@ impl Walk {
         if self.changed_bytes > MAX_WAITING_BYTES { Err(WalkError::too_many_nodes()) } else { Ok(()) }
     }
 
-    /// Processes the response to a request.
+    /// Applies the response to a request to the tree, and queues the requests that follow from it.
     pub(super) fn take(&mut self, question: Question, answer: &Packet) -> Result<(), WalkError> {
+        const OK: i32 = 0;
         let Question { path, ask } = question;
         let malformed =
             |path: &str, source: JuteError| WalkError(format!("the response for {path:?} {source}"));
 
         match (answer.code, ask) {
-            (0, Ask::Data | Ask::OnlyChild) => {
-                let held = answer.data().map_err(|source| malformed(&path, source))?;
-                self.put(path, held)
+            (OK, Ask::Data | Ask::OnlyChild) => {
+                let node = answer.data().map_err(|source| malformed(&path, source))?;
+                self.put(path, node)
             }
-            (0, Ask::Partition) => {
-                let (acl, held) = answer.acl_and_node().map_err(|source| malformed(&path, source))?;
-                let Some(held) = held else {
+            (OK, Ask::Partition) => {
+                let (acl, node) = answer.acl_and_node().map_err(|source| malformed(&path, source))?;
+                let Some(node) = node else {
+                    // This partition node has data after all, which needs its own request.
                     self.push(Question { path, ask: Ask::Data });
                     return Ok(());
                 };
-                self.put(path.clone(), held)?;
+                self.put(path.clone(), node)?;
                 let _ = self.tree.set_acl(&path, acl);
                 Ok(())
             }
-            (0, Ask::Acl) => {
+            (OK, Ask::Acl) => {
                 let acl = answer.acl().map_err(|source| malformed(&path, source))?;
                 // The node may have been deleted in the meantime.
                 let _ = self.tree.set_acl(&path, acl);
                 Ok(())
             }
-            (0, Ask::Children) => {
+            (OK, Ask::Children) => {
                 let names = answer.children().map_err(|source| malformed(&path, source))?;
                 self.children(&path, names)
             }
             (packet::NO_NODE, _) if path == "/" => Err(WalkError("there is no such node".to_owned())),
+            // The assumed name of the child was wrong, so the parent must list its children.
             (packet::NO_NODE, Ask::OnlyChild) => {
                 let parent = path.rsplit_once('/').map_or("/", |(parent, _)| parent);
                 self.push(Question { path: parent.to_owned(), ask: Ask::Children });
@@ -201,6 +204,7 @@ impl Walk {
                 self.tree.remove(&path);
                 Ok(())
             }
+            // Other errors are taken as missing permissions. A node is still usable without its ACL.
             (_, Ask::Acl) => Ok(()),
             (_, _) if path == "/" && !self.is_shared => {
                 Err(WalkError("no permission to read the node".to_owned()))
