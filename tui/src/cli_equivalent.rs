@@ -95,8 +95,10 @@ fn reading_options(model: &Model) -> String {
     options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect()
 }
 
+/// Returns the command that prints the list of a screen, with its scope and filter as far as options exist for them.
 fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String {
-    let internal = if model.list().has_folded() { "" } else { " --include-internal" };
+    let hides_internal_topics = model.list().has_folded();
+    let internal = if hides_internal_topics { "" } else { " --include-internal" };
     let list = match screen {
         Screen::Pulse => return "pulse".to_owned(),
         Screen::Quorum => "quorum status".to_owned(),
@@ -134,9 +136,9 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
 /// Adds the options that match a filter. Terms without an option are listed in a comment.
 fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) -> String {
     let mut options = String::new();
-    let mut missing = String::new();
+    let mut unsupported_terms = String::new();
     // The command accepts only one name and one broker.
-    let mut is_named = matches!(scope, Some(Scope::Topic(_)));
+    let mut has_name = matches!(scope, Some(Scope::Topic(_)));
     let mut has_broker = false;
 
     for word in filter.split_whitespace().filter(|word| *word != "and") {
@@ -144,18 +146,18 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
             Screen::Topics | Screen::Partitions => option(word),
             _ => None,
         };
-        let is_taken = match &option {
-            Some(option) if option.starts_with("--regex") => std::mem::replace(&mut is_named, true),
+        let is_second_of_its_kind = match &option {
+            Some(option) if option.starts_with("--regex") => std::mem::replace(&mut has_name, true),
             Some(option) if option.starts_with("--broker") => std::mem::replace(&mut has_broker, true),
             _ => false,
         };
         match option {
-            Some(option) if !is_taken => {
+            Some(option) if !is_second_of_its_kind => {
                 if !options.contains(&option) {
                     options.extend([" ", &option]);
                 }
             }
-            _ => missing.extend([" ", word]),
+            _ => unsupported_terms.extend([" ", word]),
         }
     }
 
@@ -163,7 +165,11 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
         Some(Scope::Topic(name)) if screen == Screen::Partitions => with_operand(command, name, &options),
         _ => format!("{command}{options}"),
     };
-    if missing.is_empty() { list } else { format!("{list}  # without the filter{missing}") }
+    if unsupported_terms.is_empty() {
+        list
+    } else {
+        format!("{list}  # without the filter{unsupported_terms}")
+    }
 }
 
 /// Returns a command with a name and options. The name comes last if it looks like an option.

@@ -60,13 +60,14 @@ pub async fn run(
     mut tasks: mpsc::UnboundedReceiver<TaskCommand>,
     outbox: Outbox,
 ) {
-    let (pass_on, passed) = mpsc::unbounded_channel();
+    // Commands reach the poller through this loop, which must know when the Lab is displayed.
+    let (to_poller, poller_commands) = mpsc::unbounded_channel();
     let options = PollOptions {
         adviser: runner.adviser(),
         connect: runner.connect(),
         ..PollOptions::new(client.clone())
     };
-    let polling = poller::run(options, passed, outbox.cluster.clone());
+    let polling = poller::run(options, poller_commands, outbox.cluster.clone());
     tokio::pin!(polling);
 
     let mut executor = ChangeExecutor {
@@ -80,7 +81,7 @@ pub async fn run(
     };
     let mut nodes_timer = interval(NODES_EVERY);
     nodes_timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    let mut sees_lab = false;
+    let mut shows_lab = false;
 
     loop {
         tokio::select! {
@@ -88,16 +89,17 @@ pub async fn run(
             command = polls.recv() => {
                 let Some(command) = command else { return };
                 if let PollerCommand::Focus(focus) = &command {
-                    sees_lab = focus.lab;
+                    shows_lab = focus.lab;
                 }
                 // Sending cannot fail, because the poller ends only together with this function.
-                let _ = pass_on.send(command);
+                let _ = to_poller.send(command);
             }
             task = tasks.recv() => match task {
                 Some(task) => executor.execute(task),
                 None => return,
             },
-            _ = nodes_timer.tick(), if sees_lab => executor.request_nodes(),
+            _ = nodes_timer.tick(), if shows_lab => executor.request_nodes(),
+            // Finished tasks stay in the set until they are joined.
             Some(_) = executor.errands.join_next() => {}
         }
     }

@@ -164,20 +164,22 @@ impl Signals {
 }
 
 impl Core {
+    /// Runs the event loop until the user or a signal ends it, then restores the terminal. Each turn executes the
+    /// pending commands, draws the model if it has changed, and waits for the next message.
     async fn run(
         mut self,
         mut inputs: mpsc::Receiver<Msg>,
         mut finished: mpsc::Receiver<TaskResult>,
     ) -> io::Result<()> {
         let mut signals = Signals::listen().inspect_err(|_| self.renderer.leave())?;
-        let mut second = tokio::time::interval(Duration::from_secs(1));
-        second.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let mut clock = tokio::time::interval(Duration::from_secs(1));
+        clock.set_missed_tick_behavior(MissedTickBehavior::Skip);
 
-        let mut drawn = None;
-        let mut wanted = Vec::new();
+        let mut drawn_revision = None;
+        let mut commands = Vec::new();
         loop {
-            wanted.extend(update::update_lists(&mut self.model));
-            for cmd in wanted {
+            commands.extend(update::update_lists(&mut self.model));
+            for cmd in commands {
                 if cmd == Cmd::Quit {
                     self.renderer.leave();
                     return Ok(());
@@ -185,16 +187,16 @@ impl Core {
                 self.carry_out(cmd);
             }
 
-            if drawn != Some(self.model.revision) {
-                drawn = Some(self.model.revision);
+            if drawn_revision != Some(self.model.revision) {
+                drawn_revision = Some(self.model.revision);
                 self.renderer.order(RendererMessage::Draw(Arc::new(self.model.clone())));
             }
 
-            wanted = tokio::select! {
+            commands = tokio::select! {
                 Some(msg) = inputs.recv() => self.fold(msg, &mut inputs),
                 Some(msg) = self.session.inbox.recv() => self.fold(msg, &mut inputs),
                 Some(result) = finished.recv() => self.finish(result),
-                _ = second.tick() => self.take(Msg::Tick(system_time())),
+                _ = clock.tick() => self.take(Msg::Tick(system_time())),
                 _ = signals.terminate.recv() => vec![Cmd::Quit],
                 _ = signals.hang_up.recv() => vec![Cmd::Quit],
                 _ = signals.interrupt.recv() => vec![Cmd::Quit],

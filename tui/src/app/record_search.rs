@@ -60,6 +60,7 @@ impl Reporter {
     }
 }
 
+/// Connects and runs a search to its end. Reports progress at most once per `REPORT_GAP`, and then the result.
 async fn run(
     mut options: Options,
     registry: ConfiguredRegistry,
@@ -76,14 +77,14 @@ async fn run(
         Err(error) => return reporter.report(failed(error), None).await,
     };
 
-    let mut due = Instant::now();
+    let mut next_report_at = Instant::now();
     let mut has_news = true;
     let end = loop {
         tokio::select! {
             biased;
-            () = sleep_until(due), if has_news => {
+            () = sleep_until(next_report_at), if has_news => {
                 reporter.report(SearchState::Running, Some(&search)).await;
-                due = Instant::now() + REPORT_GAP;
+                next_report_at = Instant::now() + REPORT_GAP;
                 has_news = false;
             }
             step = search.step() => match step {

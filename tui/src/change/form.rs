@@ -130,6 +130,7 @@ impl Form {
         self.change(cluster).map_err(|(field, error)| (self.focus, self.error) = (field, Some(error))).ok()
     }
 
+    /// Parses the fields into a change. The error has the index of the invalid field and the reason.
     fn change(&self, cluster: &ClusterState) -> Result<ChangeRequest, (usize, String)> {
         let text = |field: usize| self.values[field].trim();
         let first = match text(0) {
@@ -147,12 +148,14 @@ impl Form {
                 ChangeRequest::Resend { partition: partition.clone(), offset: *offset, to: Some(first) }
             }
             FormKind::CreateTopic => {
-                let optional =
-                    |field| (!text(field).is_empty()).then(|| count(text(field)).map_err(in_field(field)));
+                let optional_count = |field| match text(field) {
+                    "" => Ok(None),
+                    text => count(text).map(Some).map_err(in_field(field)),
+                };
                 ChangeRequest::CreateTopic(TopicDraft {
                     name: first,
-                    partitions: optional(1).transpose()?,
-                    replicas: optional(2).transpose()?,
+                    partitions: optional_count(1)?,
+                    replicas: optional_count(2)?,
                     configs: pairs(text(3)).map_err(in_field(3))?,
                 })
             }

@@ -268,10 +268,13 @@ impl ChangeRequest {
         })
     }
 
-    /// Returns the command that makes the change, or its dry run. `dev` is the name of the development cluster.
+    /// Returns the command that makes the change, or with `is_trial` its dry run. `dev` is the name of the development
+    /// cluster.
     pub fn command(&self, is_trial: bool, dev: &str) -> Command {
         let words = |verb: &str, names: &[String]| Command::of(verb, names, is_trial);
         let name = |name: &Arc<str>| [name.to_string()];
+
+        // The number in `with_options` counts the words of the subcommand, after which the options are inserted.
         match self {
             Self::ElectPreferred(partitions) => {
                 let names: Vec<String> = partitions.iter().map(ToString::to_string).collect();

@@ -215,40 +215,9 @@ pub struct Pulse {
     pub timeline: Option<Rect>,
 }
 
-/// Returns the panes of the Pulse page. Unhealthy partitions get their first rows before brokers and groups, and
-/// events get what remains.
+/// Returns the panes of the Pulse page.
 pub fn pulse(model: &Model, body: Rect) -> Pulse {
-    let cluster = model.cluster_state();
-    let worst_wanted = match (model.list().rows.len(), cluster.gaps().len()) {
-        (0, 0) if overview::doubt(cluster).is_none() && !model.list().has_folded() => 0,
-        // A gap is a sentence that may take two rows.
-        (0, gaps) => table_rows(2 * gaps),
-        (rows, _) => table_rows(rows),
-    };
-    let worst_least = worst_wanted.min(table_rows(3));
-
-    let top = match body.height {
-        // Each further alarm gets a row, as long as brokers and partitions keep three.
-        ..26 => 5 + (cluster.causes().len().saturating_sub(1) as u16).min(body.height.saturating_sub(17)),
-        _ => 9,
-    };
-    let below_top = body.height.saturating_sub(top);
-
-    let group_count = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
-    let middle_wanted = table_rows(cluster.brokers().len().max(group_count).max(2));
-    let middle_share = if worst_wanted == 0 { below_top / 2 } else { below_top / 3 };
-    let middle =
-        middle_wanted.min(middle_share.max(table_rows(6))).min(below_top.saturating_sub(worst_least));
-    let middle = if middle > TABLE_FRAME_ROWS { middle } else { 0 };
-    let below_middle = below_top - middle;
-
-    let history = match below_middle.saturating_sub(worst_least) {
-        spare if spare < table_rows(2) => 0,
-        spare => spare.min(TIMELINE_ROWS).max(below_middle.saturating_sub(worst_wanted)),
-    };
-    let remaining = below_middle - history;
-    let (middle, worst) = if worst_wanted == 0 { (middle + remaining, 0) } else { (middle, remaining) };
-    let [top, middle, worst, history] = rows(body, [top, middle, worst, history].map(Length));
+    let [top, middle, worst, history] = rows(body, pulse_heights(model, body.height).map(Length));
 
     let is_narrow = body.width < TWO_PANES;
     let [health, quorum] = columns(top, if is_narrow { [Fill(1); 2] } else { [Fill(2), Fill(3)] });
@@ -256,6 +225,45 @@ pub fn pulse(model: &Model, body: Rect) -> Pulse {
     let [brokers, groups] = columns(middle, [brokers, Fill(3)]);
     let (events, timeline) = history_panes(model, history);
     Pulse { health, quorum, brokers, groups, worst, events, timeline }
+}
+
+/// Divides the height of the Pulse page among its four bands: health and quorum, brokers and groups, the worst
+/// partitions, and the history. Unhealthy partitions get their first rows before brokers and groups, and the history
+/// gets what remains.
+fn pulse_heights(model: &Model, height: u16) -> [u16; 4] {
+    let cluster = model.cluster_state();
+    let worst_wanted = match (model.list().rows.len(), cluster.gaps().len()) {
+        (0, 0) if overview::doubt(cluster).is_none() && !model.list().has_folded() => 0,
+        // A gap is a sentence that may take two rows.
+        (0, gaps) => table_rows(2 * gaps),
+        (rows, _) => table_rows(rows),
+    };
+    let worst_min = worst_wanted.min(table_rows(3));
+
+    let further_alarms = cluster.causes().len().saturating_sub(1) as u16;
+    let top = match height {
+        // Each further alarm gets a row, as long as brokers and partitions keep three.
+        ..26 => 5 + further_alarms.min(height.saturating_sub(17)),
+        _ => 9,
+    };
+    let below_top = height.saturating_sub(top);
+
+    let group_count = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
+    let middle_wanted = table_rows(cluster.brokers().len().max(group_count).max(2));
+    let middle_share = if worst_wanted == 0 { below_top / 2 } else { below_top / 3 };
+    let middle_max = middle_share.max(table_rows(6)).min(below_top.saturating_sub(worst_min));
+    let middle = middle_wanted.min(middle_max);
+    // A table without room for a row is left out.
+    let middle = if middle > TABLE_FRAME_ROWS { middle } else { 0 };
+    let below_middle = below_top - middle;
+
+    // The history gets the height of the timeline if possible, and all rows that the partitions do not need.
+    let history = match below_middle.saturating_sub(worst_min) {
+        spare if spare < table_rows(2) => 0,
+        spare => spare.min(TIMELINE_ROWS).max(below_middle.saturating_sub(worst_wanted)),
+    };
+    let remaining = below_middle - history;
+    if worst_wanted == 0 { [top, middle + remaining, 0, history] } else { [top, middle, remaining, history] }
 }
 
 /// Returns the areas of events and timeline. If only one of them fits, it is the timeline while the past is shown.
@@ -312,14 +320,16 @@ impl Tab {
 pub fn tabs(model: &Model) -> Vec<Tab> {
     let screens =
         (1..).zip(Screen::ALL).filter(|(_, screen)| *screen != Screen::Lab || model.settings.has_lab);
-    let form = |(is_spaced, name): (bool, fn(Screen) -> &'static str)| {
+    let build_tabs = |(is_spaced, label): (bool, fn(Screen) -> &'static str)| {
         let mut tabs: Vec<Tab> = Vec::new();
         for (number, screen) in screens.clone() {
             let is_current = screen == model.screen();
-            let name = if is_current && name(screen).is_empty() { screen.name() } else { name(screen) };
+            let name = if is_current && label(screen).is_empty() { screen.name() } else { label(screen) };
+            // The current tab always ends with a blank. Without spacing, that blank also starts the next tab.
             let follows_current = tabs.last().is_some_and(|tab| tab.screen == model.screen());
             let before = if follows_current && !is_spaced { "" } else { " " };
             let after = if is_current || is_spaced { " " } else { "" };
+            // The tenth screen has the key 0.
             let key = format!("{before}{}", number % 10);
             tabs.push(Tab { screen, key, name: format!(" {name}{after}") });
         }
@@ -341,7 +351,7 @@ pub fn tabs(model: &Model) -> Vec<Tab> {
         tabs.iter().map(Tab::width).sum::<usize>() <= usize::from(model.size.0) + usize::from(blank)
     };
     let forms = [(true, full), (false, full), (false, short)];
-    forms.into_iter().map(form).find(fits).unwrap_or_else(|| form((false, none)))
+    forms.into_iter().map(build_tabs).find(fits).unwrap_or_else(|| build_tabs((false, none)))
 }
 
 /// Returns the screen whose tab is at a column.

@@ -230,6 +230,7 @@ struct TextMatcher {
 }
 
 impl<'a> PreparedTerm<'a> {
+    /// Prepares a term for matching many rows: resolves its columns and synonyms, and precomputes results if possible.
     fn of(term: &'a Term, cluster: &ClusterState, columns: &'static [Column]) -> Self {
         let column = |id: &str| {
             columns.iter().find(|column| column.id == id).expect("the parser has checked the column")
@@ -238,16 +239,17 @@ impl<'a> PreparedTerm<'a> {
         let what = match &term.what {
             Condition::Word(word) => {
                 // Skip columns of numbers, and columns with a fixed set of words that do not contain this one.
-                let may_hold = |column: &&Column| {
-                    let can_say =
-                        |words: &[&str]| words.iter().any(|known| contains_word(column, known, word));
-                    !column.is_right && column.words.is_none_or(can_say)
+                let may_contain_word = |column: &&Column| {
+                    let is_in = |words: &[&str]| words.iter().any(|known| contains_word(column, known, word));
+                    let is_numeric = column.is_right;
+                    !is_numeric && column.words.is_none_or(is_in)
                 };
-                let texts = |column: &'static Column| {
+                let matcher = |column: &'static Column| {
+                    // Searching all texts at once requires a settled snapshot.
                     let search = if cluster.is_counted { column.search } else { None };
                     TextMatcher { column, last: None, found: search.map(|search| search(cluster, word)) }
                 };
-                SearchedText::Word(word, columns.iter().filter(may_hold).map(texts).collect())
+                SearchedText::Word(word, columns.iter().filter(may_contain_word).map(matcher).collect())
             }
             Condition::Compare { field, op, value } => {
                 let field = column(field);

@@ -147,6 +147,7 @@ pub fn consequences(cluster_state: &ClusterState) -> Vec<FaultEffect> {
         add(event.when.latest(), kind.word(), text, events::tone(kind));
     }
 
+    // A pause that began before the fault counts if it lasted beyond it.
     let pauses = cluster_state.lab.probe.iter().flat_map(|probe| &probe.write_pauses);
     for pause in pauses.filter(|pause| pause.since.0 + pause.span.as_millis() as i64 > began.0) {
         let span = kr_monitor::format::span(pause.span);

@@ -163,35 +163,38 @@ impl List {
 fn sort(rows: &mut Vec<RowId>, cluster: &ClusterState, column: &Column, largest_first: bool) {
     /// Sort key of unknown values, larger than all others.
     const MISSING: u64 = u64::MAX;
-    let known =
+    let directed =
         |key: u64| if largest_first { (MISSING - 1).saturating_sub(key) } else { key.min(MISSING - 1) };
 
-    let filled = column.filled.map(|filled| filled(cluster));
-    let number = |row: RowId| {
+    // A row has no numeric key (`None`) if its value is text.
+    let rows_with_value = column.filled.map(|filled| filled(cluster));
+    let key_of_row = |row: RowId| {
         if let Some(order) = column.order {
-            return Some(known(order(row)));
+            return Some(directed(order(row)));
         }
-        if filled.as_ref().is_some_and(|filled| filled.binary_search(&row).is_err()) {
+        if rows_with_value.as_ref().is_some_and(|rows| rows.binary_search(&row).is_err()) {
             return Some(MISSING);
         }
         match (column.value)(cluster, row) {
             Field::Missing(_) => Some(MISSING),
-            value => value.number().map(|number| known(in_order(number))),
+            value => value.number().map(|number| directed(in_order(number))),
         }
     };
 
+    // Reading all numbers at once is faster, but requires a settled snapshot.
     let runs = if cluster.is_counted
         && let Some(read_numbers) = column.numbers
     {
         let mut numbers = Vec::with_capacity(rows.len());
         read_numbers(cluster, rows, &mut numbers);
-        let key = |number: f64| Some(if number.is_nan() { MISSING } else { known(in_order(number)) });
+        let key = |number: f64| Some(if number.is_nan() { MISSING } else { directed(in_order(number)) });
         equal_runs(numbers.into_iter().map(key))
     } else {
-        equal_runs(rows.iter().copied().map(number))
+        equal_runs(rows.iter().copied().map(key_of_row))
     };
     let Some(mut runs) = runs else { return sort_texts(rows, cluster, column, largest_first) };
 
+    // Runs of adjacent rows with the same key are sorted as a whole, which leaves far fewer items.
     runs.sort_by_key(|(key, _)| *key);
     let mut sorted = Vec::with_capacity(rows.len());
     for (_, run) in runs {

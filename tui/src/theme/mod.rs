@@ -165,6 +165,8 @@ impl Theme {
     pub fn part(&self, part: Part) -> Style {
         let plain = Style::new();
         let bold = Style::new().bold();
+
+        // The mono palette has no colours.
         let Some(colours) = self.colours() else {
             return match part {
                 Part::Cursor => plain.reversed().not_dim(),
@@ -247,6 +249,7 @@ impl Theme {
         }
     }
 
+    /// Returns the colours of the palette, or `None` for mono. Numbers are indexes into the 256 colours of a terminal.
     fn colours(&self) -> Option<Colours> {
         let rich = |rich: u8, plain: Color| if self.has_256 { Color::Indexed(rich) } else { plain };
         Some(match self.palette {
