@@ -130,7 +130,7 @@ fn send(model: &mut Model, change: &ChangeRequest, typed: String, is_trial: bool
     vec![Cmd::Task(TaskCommand::Act(RunningCommand { change: change.clone(), command, typed, is_trial }))]
 }
 
-/// Handles a key while the dialog of a change is open.
+/// Handles a key in the dialog of a change. The dialog was taken out of the model, and closes unless it is put back.
 pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
     let scrolled = match key.code {
         KeyCode::Up => Some(dialog.top.saturating_sub(1)),
@@ -164,7 +164,8 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
     model.open(Overlay::Change(dialog))
 }
 
-/// Handles a confirmation: `y`, or the required text. A `y` inside other text does not confirm anything.
+/// Handles a confirmation, `y` or the required text, and then starts the command. A `y` inside other text does not
+/// confirm anything.
 fn agree(model: &mut Model, key: Key, code: KeyCode, mut dialog: Box<Dialog>) -> Vec<Cmd> {
     if key.ctrl || key.alt {
         edit(&mut dialog.typed, key);
@@ -191,13 +192,14 @@ fn agree(model: &mut Model, key: Key, code: KeyCode, mut dialog: Box<Dialog>) ->
         }
     };
 
-    let mut wanted = Vec::new();
+    let mut commands = Vec::new();
     if is_agreed {
-        wanted = send(model, &dialog.change, dialog.typed.trim().to_owned(), false);
+        let is_trial = false;
+        commands = send(model, &dialog.change, dialog.typed.trim().to_owned(), is_trial);
         dialog.progress = ChangeProgress::Doing;
     }
     model.overlay = Some(Overlay::Change(dialog));
-    wanted
+    commands
 }
 
 /// Handles the end of a command.
@@ -224,6 +226,8 @@ pub fn ended(model: &mut Model, command_run: &RunningCommand, ran: CommandResult
     }
 }
 
+/// Advances the dialog after its command or, with `is_trial`, its dry run has ended: asks for confirmation, closes with
+/// a notice, returns to the form with the error, or shows the output.
 fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandResult, is_trial: bool) {
     if let Some(word) = ran.wanted.take()
         && !is_trial
@@ -237,6 +241,7 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandR
         if dialog.typed.eq_ignore_ascii_case("y") {
             dialog.typed.clear();
         }
+        // For a change that loses nothing, `y` is enough.
         if ran.is_harmless {
             dialog.word = None;
         }

@@ -85,7 +85,8 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
     Vec::new()
 }
 
-/// Applies new information about the cluster to the live state.
+/// Applies new information about the cluster to the live state, and marks the lists as stale if it affects them.
+/// Returns the requests for data that new events call for.
 fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
     match update {
         ClusterUpdate::Observed(observation) => {
@@ -96,10 +97,11 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
         }
         ClusterUpdate::Events(events) => {
             model.is_stale = true;
-            let suspects = suspects(&events).into_iter().map(DataRequest::Reach);
-            let asks = suspects.chain(elected(model, &events).map(DataRequest::Epochs)).collect::<Vec<_>>();
+            let fenced_brokers = suspects(&events).into_iter().map(DataRequest::Reach);
+            let new_epochs = elected(model, &events).map(DataRequest::Epochs);
+            let requests: Vec<_> = fenced_brokers.chain(new_epochs).collect();
             live_state(model).apply_events(events);
-            return asks.into_iter().map(|ask| Cmd::Poll(PollerCommand::Ask(ask))).collect();
+            return requests.into_iter().map(|request| Cmd::Poll(PollerCommand::Ask(request))).collect();
         }
         ClusterUpdate::Failed(failure) => live_state(model).fail(failure),
         ClusterUpdate::Traffic(traffic) => live_state(model).record_traffic(traffic),
@@ -116,6 +118,7 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
             }
         }
         ClusterUpdate::Probe(report) => {
+            // A report may still arrive after the probe was stopped.
             if model.has_probe {
                 live_state(model).lab.probe = Some(*report);
             }
@@ -310,7 +313,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
             model.show_notice(format!("colors: {}", model.theme.palette.name()));
         }
         CommandAction::Suspend => return vec![Cmd::Suspend],
-        // Quitting now would interrupt the running change.
+        // Quitting now would interrupt the running change. Clearing the count lets the second attempt quit.
         CommandAction::Quit if model.under_way > 0 => {
             model.under_way = 0;
             model.show_notice("a change is still running: press again to quit anyway");
@@ -653,6 +656,7 @@ fn mouse_pressed(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
     }
 }
 
+/// Handles a click: switches to a tab, focuses a pane, or selects an item. A click on the selected item opens it.
 fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
     let Some(layout) = Areas::of(model) else { return Vec::new() };
     let is_in = |area: ratatui::layout::Rect| area.contains((mouse.column, mouse.row).into());
@@ -662,7 +666,8 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
         return tab.map(|screen| run(model, CommandAction::Go(screen))).unwrap_or_default();
     }
     if model.lists_records() {
-        return if record_browser::click(model, mouse) { open_selected(model) } else { Vec::new() };
+        let was_selected = record_browser::click(model, mouse);
+        return if was_selected { open_selected(model) } else { Vec::new() };
     }
     if layout.detail.is_some_and(is_in) {
         model.in_detail = true;
@@ -670,10 +675,11 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
     }
 
     if model.shows_overview() {
+        // A click selects a broker or group. A click elsewhere first only clears that selection.
         let clicked = overview_keys::entity_at(model, (mouse.column, mouse.row).into());
-        let was_picked = std::mem::replace(&mut model.picked, clicked.clone());
-        if clicked.is_some() || was_picked.is_some() {
-            return if clicked == was_picked { open_selected(model) } else { Vec::new() };
+        let previous = std::mem::replace(&mut model.picked, clicked.clone());
+        if clicked.is_some() || previous.is_some() {
+            return if clicked == previous { open_selected(model) } else { Vec::new() };
         }
     }
 
@@ -733,9 +739,9 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     focus.partitions.sort();
     focus.partitions.dedup();
 
-    let has_groups = model.shows_overview();
-    focus.group_list = screen == Screen::Groups || has_groups;
-    if has_groups {
+    let shows_overview = model.shows_overview();
+    focus.group_list = screen == Screen::Groups || shows_overview;
+    if shows_overview {
         let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);
         // Groups with problems are shown first.
         let stuck = cluster.groups_with_problems().into_iter().take(20).map(|group| Arc::clone(&group.id));
@@ -743,7 +749,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
         focus.groups = shown.into_iter().collect();
     }
 
-    let shows = |id: &str| {
+    let shows_column = |id: &str| {
         let column = screen.table().column(id);
         matches!(model.page(), Page::List { .. })
             && column.is_some_and(|column| !list.hidden.contains(column.id))
@@ -752,7 +758,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     // The Pulse page lists only unhealthy partitions.
     let is_without_table = screen == Screen::Pulse && list.rows.is_empty();
     focus.sizes = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Broker(_)))
-        || (is_wide && !is_without_table && (shows("size") || shows("disk")));
+        || (is_wide && !is_without_table && (shows_column("size") || shows_column("disk")));
 
     // Reassignments are needed on every page, because the header counts alarms, and replicas being added are no
     // problem.

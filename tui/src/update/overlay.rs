@@ -25,6 +25,8 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
         stray_text::open(model, "this window has no filter or search");
         return Vec::new();
     }
+
+    // The overlay closes unless it is put back below.
     let Some(overlay) = model.overlay.take() else { return Vec::new() };
     if key.ctrl && key.code == KeyCode::Char('c') {
         return Vec::new();
@@ -311,31 +313,27 @@ fn distance(command: &Command, wanted: &str) -> Option<usize> {
 /// Returns the reason why the page does not exist, or `None` if it exists or that is still unknown.
 fn missing(model: &Model, page: &Page) -> Option<String> {
     let state = model.cluster_state();
-    let is_listed = state.topics_as_of.is_some();
+    let are_topics_loaded = state.topics_as_of.is_some();
     let hidden = &state.diagnosis.hidden;
-    let noun = |noun: &str, is_partial| {
-        if is_partial { format!("permission to see it, or no {noun}") } else { noun.to_owned() }
+    // The word "no" precedes this text.
+    let noun = |noun: &str, may_be_hidden| {
+        if may_be_hidden { format!("permission to see it, or no {noun}") } else { noun.to_owned() }
     };
 
     match page {
         Page::List { scope: Some(Scope::Topic(name)), .. }
         | Page::Detail(Entity::Records(RecordSource { topic: name, .. })) => {
-            let is_like = |known: &&Arc<str>| known.contains(&**name);
-            let like: Vec<&str> = state
-                .topics
-                .iter()
-                .map(|topic| &topic.columns.name)
-                .filter(is_like)
-                .map(|name| &**name)
-                .take(3)
-                .collect();
+            let names = state.topics.iter().map(|topic| &*topic.columns.name);
+            let similar: Vec<&str> = names.filter(|known| known.contains(&**name)).take(3).collect();
             let hint =
-                if like.is_empty() { String::new() } else { format!("; similar: {}", like.join(", ")) };
-            (is_listed && state.topic(name).is_none())
+                if similar.is_empty() { String::new() } else { format!("; similar: {}", similar.join(", ")) };
+            (are_topics_loaded && state.topic(name).is_none())
                 .then(|| format!("no {} {name}{hint}", noun("topic", hidden.topics.is_some())))
         }
-        Page::Detail(Entity::Partition(partition)) => (is_listed && state.partition(partition).is_none())
-            .then(|| format!("no {} {partition}", noun("partition", hidden.topics.is_some()))),
+        Page::Detail(Entity::Partition(partition)) => {
+            let is_missing = are_topics_loaded && state.partition(partition).is_none();
+            is_missing.then(|| format!("no {} {partition}", noun("partition", hidden.topics.is_some())))
+        }
         Page::Detail(Entity::Group(id)) => {
             let groups = &state.groups.as_ref()?.value.0;
             groups

@@ -15,6 +15,7 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
     if matches!(model.page(), Page::List { screen: Screen::Topics, .. }) {
         let list = model.list();
         shown.measured = shown.topics.clone();
+        // Sorting or filtering by a measured column needs the values of all topics, not only the displayed ones.
         shown.measures_all = topics::MEASURED.iter().any(|column| {
             list.sort.is_some_and(|(sorted, _)| sorted == *column) || list.filter.compares(column)
         });

@@ -89,6 +89,8 @@ fn next_partition(model: &mut Model) -> Vec<Cmd> {
     }
 }
 
+/// Prepares the records page for drawing: applies a report that arrived during a pause, scrolls to the selection, and
+/// formats the displayed record. Closes the page of a record that is no longer selected.
 fn prepare(model: &mut Model) {
     if model.frozen.is_none()
         && let Some(held) = model.records.as_mut().and_then(|browser| browser.held.take())
@@ -101,12 +103,14 @@ fn prepare(model: &mut Model) {
     let Some(browser) = &mut model.records else { return };
     browser.scroll(panes.rows());
 
-    let known = browser.detail.as_ref().map(|detail| &detail.record);
+    // An opened record stays displayed; otherwise the selected one is. Formatting is repeated only after a change.
+    let formatted = browser.detail.as_ref().map(|detail| &detail.record);
     let is_opened = |record: &&Arc<FoundRecord>| Some(identity(record)) == opened;
-    let record = known.filter(is_opened).or(browser.row(browser.position)).cloned();
+    let record = formatted.filter(is_opened).or(browser.row(browser.position)).cloned();
     let area = panes.record.map(|pane| pane.inner(PANE_MARGIN));
     let width = area.map_or(u16::MAX, |area| area.width);
-    let is_same = known.zip(record.as_ref()).is_some_and(|(known, record)| Arc::ptr_eq(known, record));
+    let is_same =
+        formatted.zip(record.as_ref()).is_some_and(|(formatted, record)| Arc::ptr_eq(formatted, record));
     if !is_same || browser.detail.as_ref().is_some_and(|detail| detail.width != width) {
         browser.detail = record.map(|record| Arc::new(RecordDetail::of(record, &model.live.zone, width)));
     }
