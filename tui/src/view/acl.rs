@@ -44,7 +44,9 @@ pub fn lines(model: &Model, acl: &Arc<Acl>, width: u16) -> Vec<Line<'static>> {
 
     let not_enforced = known(&cluster.unrecorded.acls).and_then(|list| list.not_enforced);
     let not_enforced = not_enforced.map(|reason| format!("the cluster does not enforce it: {reason}"));
-    let mistake = acl.mistake(true).map(|mistake| format!("it does not match as intended: {mistake}"));
+    let knows_subnets = true;
+    let mistake =
+        acl.mistake(knows_subnets).map(|mistake| format!("it does not match as intended: {mistake}"));
     for warning in not_enforced.into_iter().chain(mistake) {
         lines.extend(wrap(theme.span(warning, Tone::Warn), width, 0));
     }

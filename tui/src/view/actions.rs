@@ -61,14 +61,14 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
     }
 
     let (title, close) = confirmation_hint(dialog);
-    let last = foot(theme, dialog, inner);
-    let height = (lines.len() + last.len() + 2).min(usize::from(screen.height.saturating_sub(2))) as u16;
+    let footer = foot(theme, dialog, inner);
+    let height = (lines.len() + footer.len() + 2).min(usize::from(screen.height.saturating_sub(2))) as u16;
     let area = window(frame, theme, (width, height), &title, close);
     // The input remains visible even if the dry run is long.
     let [upper, lower] =
-        Layout::vertical([Constraint::Fill(1), Constraint::Length(last.len() as u16)]).areas(area);
+        Layout::vertical([Constraint::Fill(1), Constraint::Length(footer.len() as u16)]).areas(area);
     paragraph(frame, theme, upper, lines, dialog.top);
-    paragraph(frame, theme, lower, last, 0);
+    paragraph(frame, theme, lower, footer, 0);
 }
 
 fn confirmation_hint(dialog: &Dialog) -> (String, &'static str) {

@@ -38,7 +38,7 @@ fn badge_style(theme: Theme, color: ContextColor) -> Style {
     Style::reset().bold().fg(text).bg(background)
 }
 
-/// Draws the dialog.
+/// Draws the context picker: the filter input, a status message, and the matching contexts.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, picker: &ContextPicker) {
     let theme = model.theme;
     let width = frame.area().width.saturating_sub(2).min(100);
@@ -57,8 +57,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, picker: &ContextPicker) {
     let mut lines = vec![input_line(theme, "> ", &picker.input, room)];
     lines.extend(wrap(theme.span(message, tone), room, 0));
 
-    let all = picker.contexts.as_ref().map_or(0, Vec::len).min(20);
-    let height = (lines.len() + all + 3) as u16;
+    // The height follows all contexts, so that the window keeps its size while the user types.
+    let list_rows = picker.contexts.as_ref().map_or(0, Vec::len).min(20);
+    let height = (lines.len() + list_rows + 3) as u16;
     let inner =
         window(frame, theme, (width, height), "Contexts", "type to filter, enter switches, esc closes");
     let [head, list] =

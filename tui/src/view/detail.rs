@@ -5,7 +5,7 @@ use kr_health::Subject;
 use kr_monitor::event::EventKind;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::format::words::{ids, text_or};
-use kr_monitor::snapshot::{Known, Partition, Reachability};
+use kr_monitor::snapshot::{Partition, Reachability};
 use kr_monitor::state::event_groups;
 use kr_monitor::state::health::Health;
 use kr_monitor::{explain, format};
@@ -81,6 +81,7 @@ fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec
     lines
 }
 
+/// Returns the summary line of a partition: health, leader, epoch and replicas, and ELR and high watermark if loaded.
 fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<'_>) -> Line<'static> {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -110,11 +111,11 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
         + outdated_remark(theme, cluster.config_age(&topic_partition.topic));
 
     if let Some(elr) = cluster.elr.get(topic_partition) {
-        let told = |nodes: &Known<Vec<NodeId>>| match nodes {
+        let eligible = match &elr.value.eligible {
             Ok(nodes) => ids(nodes),
             Err(gap) => format!("? ({gap})"),
         };
-        line = line + theme.dim(format!("  ELR{TIE}")) + theme.plain(told(&elr.value.eligible));
+        line = line + theme.dim(format!("  ELR{TIE}")) + theme.plain(eligible);
         line += outdated_remark(theme, cluster.elr_age(topic_partition));
     }
     if let Some(track) = cluster.ends.get(topic_partition) {
@@ -128,6 +129,8 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
     line
 }
 
+/// Adds the alarms of a partition and its findings, each with evidence, conclusion and next steps. Without findings,
+/// states that the partition is healthy, or why that is uncertain.
 fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: &mut Vec<Line<'static>>) {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -197,6 +200,7 @@ fn event_line(model: &Model, event: &kr_monitor::event::Event, with_subject: boo
         + theme.plain(format!("{subject}{}", events::describe_event(&event.change)))
 }
 
+/// Returns the details of a broker: state, load, reachability, the effect of its failure, disks and events.
 fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -266,6 +270,7 @@ fn describe_reachability(reach: &Reachability) -> String {
     }
 }
 
+/// Adds the effect of a broker's failure on the partitions: the actual one if it is fenced, otherwise a prediction.
 fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec<Line<'static>>) {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -422,8 +427,10 @@ fn add_batch(
     );
     add(lines, theme.line(text, Tone::Plain), width, 0);
 
-    let first = groups().next().map_or(number, |group| group.batch);
-    let others = (first.max(cluster.first_event())..cluster.events_seen).filter(|other| *other != number);
+    // Events of a batch have consecutive numbers, but the oldest may have been dropped.
+    let batch_start = groups().next().map_or(number, |group| group.batch);
+    let others =
+        (batch_start.max(cluster.first_event())..cluster.events_seen).filter(|other| *other != number);
     let others = others.map_while(|number| cluster.event(number));
     for other in others.take_while(|other| other.batch == event.batch).take(OTHERS_MAX) {
         add(lines, event_line(model, other, true), width, 2);

@@ -39,19 +39,20 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, form: &Form) {
     lines.extend(wrap(theme.dim(format!("{label}: {about}")), inner, 2));
 
     let mut error_lines: Vec<&str> = form.error.iter().flat_map(|error| error.lines()).collect();
-    // The reason must be visible even if the window is too low for the warnings.
+    // Warnings go last: the reason must be visible even if the window is too low for them.
     error_lines.sort_by_key(|line| line.starts_with("warning"));
     for line in error_lines {
         lines.extend(wrap(theme.span(line, Tone::Warn), inner, 2));
     }
 
-    let (rows, hint) = match (form.is_choosing(), form.values.len()) {
+    let (suggestion_rows, hint) = match (form.is_choosing(), form.values.len()) {
         (true, _) => (SUGGESTION_ROWS, "up down select, enter takes it, esc cancels"),
         (false, 1) => (0, "enter shows a preview, esc cancels"),
         (false, _) => (0, "tab next field, enter shows a preview, esc cancels"),
     };
     let height = lines.len() as u16;
-    let area = window(frame, theme, (width, height.saturating_add(rows + 2)), &form.kind.title(), hint);
+    let area =
+        window(frame, theme, (width, height.saturating_add(suggestion_rows + 2)), &form.kind.title(), hint);
     let [upper, lower] = Layout::vertical([Constraint::Length(height), Constraint::Fill(1)]).areas(area);
     paragraph(frame, theme, upper, lines, 0);
     if form.is_choosing() {

@@ -157,15 +157,17 @@ impl GroupPage<'_> {
         let listed = cluster.listed_group(self.id);
         let group_type =
             report.map(|report| &report.group_type).or(listed.and_then(|group| group.group_type.as_ref()));
-        let target = detail.assignment_epoch.filter(|target| Some(*target) < detail.epoch);
+        // The epoch of the assignment is shown only while it is behind that of the group.
+        let stale_epoch = detail.assignment_epoch.filter(|epoch| Some(*epoch) < detail.epoch);
         let facts = [
             group_type.map(ToString::to_string),
             Some(format::counted(detail.members.len() as i64, "member")),
             detail.epoch.map(|epoch| format!("epoch {epoch}")),
-            target.map(|target| format!("assignment of epoch {target}")),
+            stale_epoch.map(|epoch| format!("assignment of epoch {epoch}")),
             detail.assignor.as_ref().map(|assignor| format!("assignor {assignor}")),
             listed.map(|group| format!("coordinator {}", group.coordinator)),
         ];
+        // No-break spaces keep each fact on one line.
         let tied = facts.into_iter().flatten().map(|fact| fact.replace(' ', "\u{a0}"));
         let facts = theme.line(tied.collect::<Vec<_>>().join(", "), Tone::Dim);
 

@@ -71,19 +71,25 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let toned = |text: String, tone| if is_past { theme.plain(text) } else { theme.span(text, tone) };
     let alarms = current_alarms(model);
     let name = name(model);
+
+    // The essential parts get room first: the start of the name, the short form of the alarm, and the state.
     let mut room = Room(usize::from(area.width) - logo(model).len() - 1);
     let mut name_width = room.grow(columns_of(&name).min(NAME_WIDTH_MIN));
     let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, alarms, false)));
-    let (states, tone) = state(model);
-    let state = room.take(states).unwrap_or_default();
+    let (state_forms, tone) = state(model);
+    let state = room.take(state_forms).unwrap_or_default();
+
+    // Then the rest of the name, the shortest clock, and the restrictions.
     name_width += room.grow(columns_of(&name) - name_width);
-    let clocks = clock_texts(model);
-    let mut clock = room.take(clocks.last().cloned());
+    let clock_forms = clock_texts(model);
+    let mut clock = room.take(clock_forms.last().cloned());
     let mut facts: Vec<String> =
         restrictions(model).into_iter().map_while(|fact| room.take([fact])).collect();
-    let warnings = facts.len();
+    let restriction_count = facts.len();
+
+    // What remains goes to the long forms and to further facts.
     room.lengthen(&mut alarm, alarm_text(model, alarms, true));
-    room.lengthen(&mut clock, clocks[0].clone());
+    room.lengthen(&mut clock, clock_forms[0].clone());
     facts.extend(room.take(quorum::short_forms(model)));
     facts.extend(sources(model).into_iter().map_while(|fact| room.take([fact])));
 
@@ -99,11 +105,16 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     };
     left.extend([Span::raw("  "), toned(state, tone)]);
     for (index, fact) in facts.into_iter().enumerate() {
-        left.push_span(toned(format!("  {fact}"), if index < warnings { Tone::Note } else { Tone::Dim }));
+        left.push_span(toned(
+            format!("  {fact}"),
+            if index < restriction_count { Tone::Note } else { Tone::Dim },
+        ));
     }
+
     let mut right = Line::default().right_aligned();
     right.extend(alarm.map(|text| theme.span(text, badge(alarms))));
     right.extend(clock.map(|clock| toned(format!(" {clock} "), Tone::Plain)));
+
     if is_past {
         frame.buffer_mut().set_style(area, theme.part(Part::Past));
     }
@@ -310,12 +321,12 @@ fn oldest(model: &Model) -> Option<Time> {
     // A quorum that is absent or hidden from the user is asked rarely, and has no data that could age.
     let quorum = state.quorum.as_ref().filter(|seen| seen.value.is_ok()).map(|seen| seen.as_of);
     // While the metadata log is followed, its data remains valid until the next record.
-    let is_exact = state.follows_log();
-    let topics = if is_exact { quorum.or(cluster) } else { state.topics_as_of };
+    let follows_log = state.follows_log();
+    let topics = if follows_log { quorum.or(cluster) } else { state.topics_as_of };
 
     match (model.page(), model.screen()) {
-        (Page::Detail(Entity::Partition(_) | Entity::Topic(_)), _) if is_exact => topics,
-        (Page::List { .. }, Screen::Topics | Screen::Partitions) if is_exact => topics,
+        (Page::Detail(Entity::Partition(_) | Entity::Topic(_)), _) if follows_log => topics,
+        (Page::List { .. }, Screen::Topics | Screen::Partitions) if follows_log => topics,
         (Page::Detail(Entity::Topic(name)), _) => state.topic(name).map(|topic| topic.as_of).or(topics),
         (Page::Detail(Entity::Partition(partition)), _) => {
             state.topic(&partition.topic).map(|topic| topic.as_of)
@@ -329,9 +340,9 @@ fn oldest(model: &Model) -> Option<Time> {
         (_, Screen::Topics | Screen::Partitions) => {
             let shown = model.list().rows.iter().skip(model.list().top).take(usize::from(model.size.1));
             // The sort key of the topic column is the index of the topic.
-            let partition = model.screen().table().column("topic").and_then(|column| column.order);
-            let ages = shown.filter_map(|row| Some(state.topics.get(partition?(*row) as usize)?.as_of));
-            ages.min().or(topics)
+            let topic_index = model.screen().table().column("topic").and_then(|column| column.order);
+            let times = shown.filter_map(|row| Some(state.topics.get(topic_index?(*row) as usize)?.as_of));
+            times.min().or(topics)
         }
         (_, Screen::Transactions) => state.unrecorded.transactions.as_ref().map(|(as_of, _)| *as_of),
         (_, Screen::Acls) => state.unrecorded.acls.as_ref().map(|(as_of, _)| *as_of),

@@ -74,6 +74,7 @@ fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     paragraph(frame, theme, inner, lines, 0);
 }
 
+/// Draws the pane of the probe: its report and its writes per second, or the reason why there is no report.
 fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
     let report = &model.cluster_state().lab.probe;
@@ -109,18 +110,19 @@ fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     sparkline(frame, theme, Rect { width, ..bars }, &rates, Tone::Note);
 }
 
+/// Returns the lines of a probe's report: anomalies, longest pauses, latency and the last error.
 fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
     let counts = report.counts;
-    let bad = |count: u64, name: &str| {
+    let anomaly = |count: u64, name: &str| {
         let mark = if count > 0 { " !" } else { "" };
         let tone = if count > 0 { Tone::Bad } else { Tone::Good };
         (format!("{} {name}{mark}", format::count(count as i64)), tone)
     };
     let mut anomalies = Line::default();
     for (text, tone) in [
-        bad(counts.lost, "lost"),
-        bad(counts.duplicated, "duplicated"),
-        bad(counts.reordered, "out of order"),
+        anomaly(counts.lost, "lost"),
+        anomaly(counts.duplicated, "duplicated"),
+        anomaly(counts.reordered, "out of order"),
     ] {
         anomalies.push_span(theme.span(text + "  ", tone));
     }

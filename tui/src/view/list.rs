@@ -83,23 +83,24 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
     let is_narrow = model.screen() == Screen::Events && model.size.0 < layout::TWO_PANES;
     let is_left_out = |column: &Column| list.hidden.contains(column.id) || is_narrow && column.id == "kind";
     let wanted: Vec<&Column> = table.columns.iter().filter(|column| !is_left_out(column)).collect();
-    let all: Vec<Heading> = wanted
+    let wanted_headings: Vec<Heading> = wanted
         .iter()
         .map(|column| heading(column, sort_arrow(model, column)).min_width(column.width))
         .collect();
-    let chosen = fitting_columns(&all, inner.width);
+    let fitting = fitting_columns(&wanted_headings, inner.width);
 
     // Marks have a column of their own as soon as there is one.
-    let marks = (!list.marks.is_empty()).then(|| Heading::left(" "));
-    let mark_columns = usize::from(marks.is_some());
-    let headings = marks.into_iter().chain(chosen.iter().map(|index| all[*index].clone())).collect();
+    let has_marks = !list.marks.is_empty();
+    let mark_heading = has_marks.then(|| Heading::left(" "));
+    let headings =
+        mark_heading.into_iter().chain(fitting.iter().map(|index| wanted_headings[*index].clone())).collect();
     let cells = |row: &RowId| {
-        let mark = (mark_columns > 0).then(|| {
+        let mark = has_marks.then(|| {
             let entity = (table.entity)(model.cluster_state(), *row);
             let is_marked = entity.is_some_and(|entity| list.marks.contains(&entity));
             theme.span(if is_marked { theme.symbols().bullet } else { "" }, Part::Key)
         });
-        mark.into_iter().chain(chosen.iter().map(|index| cell(model, wanted[*index], *row))).collect()
+        mark.into_iter().chain(fitting.iter().map(|index| cell(model, wanted[*index], *row))).collect()
     };
 
     let top = list.top.min(list.rows.len().saturating_sub(1));

@@ -42,6 +42,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
     }
 }
 
+/// Draws the help from line `top`: the keys of this page, the other keys by group, and the columns of the table.
 fn help(frame: &mut Frame<'_>, model: &Model, top: usize) {
     let theme = model.theme;
     let screen = frame.area();
@@ -144,6 +145,7 @@ fn columns(frame: &mut Frame<'_>, model: &Model, cursor: usize, is_choice: bool)
     menu(frame, theme, area, columns.iter().map(line).collect(), cursor);
 }
 
+/// Draws the log of requests below the current failures. `back` is the number of rows scrolled up from the newest.
 fn calls(frame: &mut Frame<'_>, model: &Model, back: usize) {
     let theme = model.theme;
     let cluster = &model.live;

@@ -72,6 +72,7 @@ fn age(model: &Model, as_of: Option<Time>) -> Span<'static> {
     }
 }
 
+/// Draws the alarms and the partition counts, side by side if they fit, otherwise the counts below the alarms.
 fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -114,6 +115,7 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     if alarms.is_empty() {
         lines.push(causes::verdict(model));
     }
+    // If a count shows a problem, the alarms leave one line for the counts.
     let has_problems = counts.iter().any(|count| count.tone >= Tone::Warn);
     let (listed, left_out) =
         alarm_lines(theme, alarms, inner.width, room.saturating_sub(usize::from(has_problems)));
@@ -210,12 +212,12 @@ fn count_lines(theme: Theme, mut counts: Vec<PartitionCount>, width: u16, room: 
 /// Returns the number of all partitions, and then their numbers by state, most important first.
 fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
     let counts = cluster.counts;
-    let of = |number: usize, state: &str, marks: &str, tone| match number {
+    let count = |number: usize, state: &str, marks: &str, tone| match number {
         0 => PartitionCount { number: "0".to_owned(), state: state.to_owned(), tone: Tone::Dim },
         _ => PartitionCount { number: format::count(number as i64), state: format!("{state}{marks}"), tone },
     };
 
-    let mut under_min = of(counts.under_min, "below min ISR", " !", Tone::Bad);
+    let mut under_min = count(counts.under_min, "below min ISR", " !", Tone::Bad);
     // An unknown number must not be shown as zero.
     if counts.unknown_min > 0 {
         under_min.state += &format!(" ({} unknown)", format::count(counts.unknown_min as i64));
@@ -223,23 +225,25 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
     }
 
     let moving = cluster.moving.as_ref().and_then(|seen| seen.value.as_ref().ok()).map(Vec::len);
-    let mut reassigned = of(moving.unwrap_or(0), "being reassigned", "", Tone::Note);
+    let mut reassigned = count(moving.unwrap_or(0), "being reassigned", "", Tone::Note);
     if moving.is_none() {
         "?".clone_into(&mut reassigned.number);
     }
 
-    let stranded = usize::try_from(cluster.led_by_silent()).unwrap_or(0);
+    let led_by_silent = usize::try_from(cluster.led_by_silent()).unwrap_or(0);
     let noun = if counts.partitions == 1 { "partition" } else { "partitions" };
-    let mut all =
-        vec![of(counts.partitions, noun, "", Tone::Plain), of(counts.offline, "offline", " !", Tone::Bad)];
-    if stranded > 0 {
-        all.push(of(stranded, "whose leader does not answer", " !", Tone::Bad));
+    let mut all = vec![
+        count(counts.partitions, noun, "", Tone::Plain),
+        count(counts.offline, "offline", " !", Tone::Bad),
+    ];
+    if led_by_silent > 0 {
+        all.push(count(led_by_silent, "whose leader does not answer", " !", Tone::Bad));
     }
     all.extend([
         under_min,
-        of(counts.under_replicated, "under-replicated", " !", Tone::Warn),
+        count(counts.under_replicated, "under-replicated", " !", Tone::Warn),
         reassigned,
-        of(counts.not_preferred, "not on preferred leader", "", Tone::Note),
+        count(counts.not_preferred, "not on preferred leader", "", Tone::Note),
     ]);
     all
 }

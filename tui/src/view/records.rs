@@ -62,6 +62,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
     }
 }
 
+/// Returns the pane around the list, with the conditions of the search, the age of its result and the cursor position.
 fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
     let theme = model.theme;
     let request = &browser.request;
@@ -192,6 +193,8 @@ fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec
     lines
 }
 
+/// Draws the visible records, or the reason why there are none. For a group, a column shows which records it has
+/// consumed.
 fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &RecordPanes) {
     let theme = model.theme;
     let area = panes.table;
@@ -201,20 +204,20 @@ fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &
     }
 
     let arrow = if browser.from.is_some() { theme.symbols().up } else { theme.symbols().down };
-    let is_single = browser.request.partition.is_some();
+    let is_one_partition = browser.request.partition.is_some();
     let sorted =
         |title: &str, is_sorted| if is_sorted { format!("{title} {arrow}") } else { title.to_owned() };
     let mut headings = vec![
-        Heading::left(sorted("TIME", !is_single)),
+        Heading::left(sorted("TIME", !is_one_partition)),
         Heading::right("PART"),
-        Heading::right(sorted("OFFSET", is_single)),
+        Heading::right(sorted("OFFSET", is_one_partition)),
         Heading::left("KEY"),
         Heading::left("VALUE").growing(),
     ];
 
     let visible = (browser.top..browser.top + panes.rows()).filter_map(|index| browser.row(index));
     let mut rows: Vec<_> = visible.clone().map(|record| cells(model, record)).collect();
-    if is_single {
+    if is_one_partition {
         const PARTITION_COLUMN: usize = 1;
         headings.remove(PARTITION_COLUMN);
         for row in &mut rows {

@@ -47,6 +47,7 @@ pub fn lines(
     lines
 }
 
+/// Returns the row of the replica on broker `id`, in the order of the headings in [`lines`].
 fn cells(
     model: &Model,
     topic_partition: &TopicPartition,
@@ -119,13 +120,16 @@ pub fn epochs(model: &Model, partition: &TopicPartition, width: u16) -> Vec<Line
         Heading::left("FIRST-BATCH").rank(1),
         Heading::left("SOURCE").rank(2),
     ];
-    let now = cluster.partition(partition);
+    let current = cluster.partition(partition);
     let cells = |start: &EpochStart| {
         // The current leader is known even if the source of the epoch does not include it.
-        let own = now.as_ref().filter(|now| now.epoch == Some(start.epoch)).and_then(|now| now.leader);
+        let current_leader = current
+            .as_ref()
+            .filter(|current| current.epoch == Some(start.epoch))
+            .and_then(|current| current.leader);
         vec![
             theme.plain(start.epoch.to_string()),
-            theme.span(text_or(start.leader.or(own), "?"), Tone::Leader),
+            theme.span(text_or(start.leader.or(current_leader), "?"), Tone::Leader),
             theme.plain(start.start.as_ref().map_or("?".to_owned(), |offset| format::count(offset.0))),
             theme.plain(text_or(start.at.map(|at| cluster.zone.moment(at, cluster.now)), "?")),
             theme.dim(start.known_from.name()),

@@ -31,22 +31,24 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 /// Formats the path as `Topics > orders > 7`. If there is little room, long names are shortened.
 fn path(model: &Model, room: usize) -> String {
     let symbols = model.theme.symbols();
+    // A name is not repeated if the page before the last one already shows it.
+    let second_to_last = model.path.iter().rev().nth(1);
     let mut words: Vec<String> = Vec::new();
     for page in &model.path {
         let word = match page {
             Page::List { screen, scope: None } => screen.name().to_owned(),
             Page::List { screen, scope: Some(scope) } => {
-                let of = match scope {
+                let owner = match scope {
                     Scope::Topic(name) => name.to_string(),
                     Scope::Broker(id) => format!("broker {id}"),
                     Scope::Partition(topic_partition) => topic_partition.to_string(),
                 };
-                if *screen == Screen::Partitions { of } else { format!("{} of {of}", screen.name()) }
+                if *screen == Screen::Partitions { owner } else { format!("{} of {owner}", screen.name()) }
             }
             Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
             Page::Detail(Entity::Voter(id)) => format!("node {id}"),
             Page::Detail(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
-            Page::Detail(Entity::Partition(topic_partition)) => match model.path.iter().rev().nth(1) {
+            Page::Detail(Entity::Partition(topic_partition)) => match second_to_last {
                 Some(Page::List { scope: Some(Scope::Topic(_)), .. }) => {
                     topic_partition.partition.to_string()
                 }
@@ -56,7 +58,7 @@ fn path(model: &Model, room: usize) -> String {
             Page::Detail(Entity::Acl(acl)) => acl.to_string(),
             Page::Detail(Entity::Event(number)) => format!("event {number}"),
             Page::Detail(Entity::Record(_, offset)) => format!("offset {offset}"),
-            Page::Detail(Entity::Records(source)) => match model.path.iter().rev().nth(1) {
+            Page::Detail(Entity::Records(source)) => match second_to_last {
                 Some(Page::Detail(Entity::Partition(_))) if source.partition.is_some() => {
                     "records".to_owned()
                 }
@@ -66,11 +68,12 @@ fn path(model: &Model, room: usize) -> String {
         words.push(word);
     }
 
-    let gaps = 3 * (words.len() - 1);
-    let needed: usize = words.iter().map(|word| columns_of(word)).sum();
-    if needed + gaps > room {
-        let most = u16::try_from(room.saturating_sub(gaps) / words.len()).unwrap_or(u16::MAX).max(8);
-        words.iter_mut().for_each(|word| *word = shorten_middle(word, most, symbols.cut).into_owned());
+    let separators_width = " > ".len() * (words.len() - 1);
+    let words_width: usize = words.iter().map(|word| columns_of(word)).sum();
+    if words_width + separators_width > room {
+        let max_width =
+            u16::try_from(room.saturating_sub(separators_width) / words.len()).unwrap_or(u16::MAX).max(8);
+        words.iter_mut().for_each(|word| *word = shorten_middle(word, max_width, symbols.cut).into_owned());
     }
     words.join(&format!(" {} ", symbols.step))
 }

@@ -25,14 +25,14 @@ const LANES: [(&str, &[EventKind]); 5] = [
 /// Height of a full bar.
 const FULL: u64 = 8;
 
-/// Draws the pane.
+/// Draws the timeline: a lane of bars and a total for each kind of event, the displayed moment, and the bookmarks.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
     let symbols = theme.symbols();
     let scale = Scale::of(model, layout::lane_columns(area));
     let step = format::span(scale.span / scale.columns as u32);
     let span = format::span(scale.span);
-    // The scale covers whole minutes, hours or days.
+    // The scale covers whole minutes, hours or days, so only the first unit is shown.
     let span = span.split(' ').next().unwrap_or_default();
     let inner = Pane::new(theme, "Timeline")
         .subtitle(theme.dim(format!("  last {span}, {step} per column")))

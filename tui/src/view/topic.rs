@@ -44,7 +44,8 @@ const CONFIGS_CURRENT: Duration = Duration::from_secs(30);
 /// Age from which the list of groups is outdated. Large clusters poll it once a minute.
 const READERS_CURRENT: Duration = Duration::from_secs(90);
 
-/// Draws the details of a topic.
+/// Draws the details of a topic in three bands: its facts, two charts of write rates, and a scrolling pane with groups,
+/// configs, partitions and events. On a wide page, the configs get a pane of their own.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -104,6 +105,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     paragraph(frame, theme, inner, lines, model.detail_top);
 }
 
+/// Returns the summary line of a topic: health, partitions, replicas, records and size, and on a wide screen its id.
 fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -171,6 +173,7 @@ fn rate_pane(frame: &mut Frame<'_>, model: &Model, topic: &str, unit: WriteUnit,
     paragraph(frame, theme, inner, wrap(why, inner.width, 0), 0);
 }
 
+/// Returns a table of the first groups that read a topic, and a warning if groups may be missing.
 fn readers(model: &Model, topic: &str, width: u16) -> Vec<Line<'static>> {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -251,7 +254,7 @@ fn configs(model: &Model, topic: &str, width: u16, with_inherited: bool) -> Vec<
                 Some(age_after(theme, cluster.now, as_of, CONFIGS_CURRENT)).filter(|age| age.width() > 0);
             (age.map(Line::from).into_iter().chain(table(own)).collect(), Some(inherited))
         }
-        // Recordings contain the configs that are set.
+        // Recordings contain only the configs that are set. If reading them failed, `min_isr` has the reason.
         (None, Some(seen)) => match &seen.value.min_isr {
             Err(reason) if seen.value.overrides.is_empty() => return unknown(reason),
             _ => {

@@ -32,12 +32,12 @@ pub fn lines(model: &Model, key: &TransactionKey, width: u16) -> Vec<Line<'stati
 
     let Transaction { blocking, listing, description, .. } = transaction;
     let started = description.and_then(|found| found.started_ms).zip(transaction.open_for());
-    let since = |(started, open)| {
+    let describe_start = |(started, open)| {
         format!("{}, since {}", format::span(open), cluster.zone.moment(Time(started), cluster.now))
     };
     let facts = [
         ("transactional id", listing.map(|listing| listing.id.clone())),
-        ("open for", started.map(since)),
+        ("open for", started.map(describe_start)),
         ("timeout", transaction.timeout().map(format::span)),
         ("producer id", transaction.producer_id().map(|id| id.to_string())),
         ("producer epoch", description.map(|found| found.producer_epoch.to_string())),

@@ -92,6 +92,7 @@ impl<'a> GroupTables<'a> {
         }
     }
 
+    /// Returns the row of a partition: its owner, the committed and end offsets, and the lag in records and time.
     fn partition(&self, partition: &PartitionReport) -> Vec<Span<'static>> {
         let theme = self.theme;
         let as_of = self.track.latest.as_of;
@@ -101,18 +102,18 @@ impl<'a> GroupTables<'a> {
 
         let owner =
             partition.owners.first().and_then(|owner| Some((owner, self.members().get(owner.member)?)));
-        let [name, host, owned] = match owner {
+        let [name, host, owned_for] = match owner {
             Some((owner, member)) => {
                 let remark = match partition.owners.len() - 1 {
                     0 if owner.is_former => " (former)".to_owned(),
                     0 => String::new(),
                     others => format!(" and {others} more"),
                 };
-                let owned = match self.track.report() {
+                let owned_for = match self.track.report() {
                     Some(_) => theme.plain(lasting(owner.since, as_of)),
                     None => theme.dim("-"),
                 };
-                [self.name(member, &remark), theme.dim(&*member.host), owned]
+                [self.name(member, &remark), theme.dim(&*member.host), owned_for]
             }
             // Some brokers hide the assignments of a classic group while it rebalances.
             None if is_rebalancing(&self.track.latest.value.state) => {
@@ -122,7 +123,7 @@ impl<'a> GroupTables<'a> {
         };
 
         let offset = offset_of(self.track, &partition.topic_partition);
-        let behind = match partition.unread_since {
+        let time_lag = match partition.unread_since {
             Some(since) if lag::time_lag(since, as_of).is_some() => theme.plain(lasting(since, as_of)),
             _ => theme.dim("-"),
         };
@@ -131,11 +132,11 @@ impl<'a> GroupTables<'a> {
             theme.plain(partition.topic_partition.to_string()),
             name,
             host,
-            owned,
+            owned_for,
             number(offset.and_then(|offset| offset.committed).map(|committed| committed.0), no_offset),
             number(offset.and_then(|offset| offset.end.as_ref().ok()).map(|end| end.0), "-"),
             number(partition.lag, "unknown"),
-            behind,
+            time_lag,
         ]
     }
 
@@ -146,15 +147,15 @@ impl<'a> GroupTables<'a> {
         let mut order: Vec<(usize, &GroupMember)> = self.members().iter().enumerate().collect();
         order.sort_by_key(|(_, member)| !self.at_fault.contains(&*member.id));
 
-        let mut lags: BTreeMap<usize, Vec<Option<i64>>> = BTreeMap::new();
+        let mut lags_by_member: BTreeMap<usize, Vec<Option<i64>>> = BTreeMap::new();
         for partition in self.partitions.iter() {
             for owner in &partition.owners {
-                lags.entry(owner.member).or_default().push(partition.lag);
+                lags_by_member.entry(owner.member).or_default().push(partition.lag);
             }
         }
 
         let row = |(index, member): &(usize, &GroupMember)| {
-            let lag: TotalLag = lags.get(index).into_iter().flatten().copied().collect();
+            let lag: TotalLag = lags_by_member.get(index).into_iter().flatten().copied().collect();
             let partitions = match member.target.as_ref().filter(|target| **target != member.assigned) {
                 Some(target) => {
                     let text =

@@ -68,7 +68,8 @@ impl Pane {
         Self { is_focused, ..self }
     }
 
-    /// Draws the pane. Returns the area for its content.
+    /// Draws the border with title and note at the top, and remark and hint at the bottom. The tip appears only without
+    /// a note. Tip and hint are left out if they do not fit beside the other label. Returns the area for the content.
     pub fn draw(self, frame: &mut Frame<'_>, area: Rect) -> Rect {
         let theme = self.theme;
         let symbols = theme.symbols();
@@ -76,16 +77,17 @@ impl Pane {
         // A label has a blank on both sides, and keeps its distance from the corners.
         let label = |line: Line<'static>, room: u16| {
             let mut spans = fit(line, room, symbols.cut).spans;
-            let line = Span::styled(symbols.border.horizontal_top, border);
+            let rule = Span::styled(symbols.border.horizontal_top, border);
             if !spans.first().is_some_and(|first| first.content.starts_with(' ')) {
                 spans.insert(0, " ".into());
             }
-            spans.insert(0, line.clone());
-            spans.extend([" ".into(), line]);
+            spans.insert(0, rule.clone());
+            spans.extend([" ".into(), rule]);
             Line::from(spans).style(Style::reset())
         };
 
         let mut block = Block::bordered().border_set(symbols.border).border_style(border);
+        // The two corners take 2 columns, and the rules and blanks around a label take 4.
         let mut room = area.width.saturating_sub(6);
         let remark_width = self.remark.width();
         if remark_width > 0 {
@@ -97,6 +99,7 @@ impl Pane {
         }
 
         if self.note.width() > 0 {
+            // The note leaves room for the first 6 columns of the title.
             let note = label(self.note, room.saturating_sub(self.title.width().min(6) as u16 + 4));
             room = room.saturating_sub(note.width() as u16);
             block = block.title_top(note.right_aligned());

@@ -216,16 +216,17 @@ impl DataTable {
     /// Returns the columns that fit, with their widths.
     fn widths(&self, room: u16) -> Widths {
         let headings = &self.headings;
-        let content = |index: usize| {
+        let content_width = |index: usize| {
             let cells = self.rows.iter().filter_map(|row| row.get(index));
             cells.map(|cell| columns_of(&cell.content)).max().unwrap_or(0).min(1_000) as u16
         };
         let wanted = |(index, heading): (usize, &Heading)| {
-            let most = if heading.has_names || heading.has_states { room / 2 } else { WIDEST };
-            (index, content(index).min(most).max(heading.min_width))
+            let max_width = if heading.has_names || heading.has_states { room / 2 } else { WIDEST };
+            (index, content_width(index).min(max_width).max(heading.min_width))
         };
         let mut columns: Widths = headings.iter().enumerate().map(wanted).collect();
 
+        // Drop the less important columns. If that is not enough, narrow the states to their current value.
         drop_ranked(headings, &mut columns, room);
         if total_width(&columns) > room {
             for (index, width) in columns.iter_mut().filter(|(index, _)| headings[*index].has_states) {
@@ -236,7 +237,7 @@ impl DataTable {
             }
         }
 
-        // Take what is missing from the widest text. Numbers are dropped rather than shortened.
+        // Take what is missing from the widest text, and from states last. Numbers are dropped rather than shortened.
         while total_width(&columns) > room {
             let texts = columns.iter_mut().filter(|(index, _)| !headings[*index].is_right);
             let wide = texts.filter(|(_, width)| *width > NARROWEST);
@@ -246,10 +247,11 @@ impl DataTable {
             }
         }
 
+        // Spare room goes to growing columns and names, from left to right.
         let mut spare = room - total_width(&columns);
         for (index, width) in &mut columns {
             if headings[*index].is_growing || headings[*index].has_names {
-                let more = content(*index).saturating_sub(*width).min(spare);
+                let more = content_width(*index).saturating_sub(*width).min(spare);
                 *width += more;
                 spare -= more;
             }
