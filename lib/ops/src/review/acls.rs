@@ -91,18 +91,19 @@ fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
         .iter()
         .filter(|acl| acl.permission == Permission::Allow && !access.is_super_user(&acl.principal))
     {
-        let (example, description) = resource(acl);
+        let (example_name, description) = resource(acl);
         let is_lost = |operation: &AclOperation| {
             let question = AclQuestion {
                 principal: &acl.principal,
                 host: if acl.host == "*" { ANY_HOST } else { &acl.host },
                 operation: *operation,
                 resource_type: acl.resource_type,
-                resource_name: &example,
+                resource_name: &example_name,
             };
             acl.applies_to_operation(*operation)
                 && index.decide(&question).is_allowed(access.allow_everyone) != Some(true)
         };
+        // One ACL can allow several operations: `All` does, and `Read` implies `Describe`.
         if acl.resource_type.operations().iter().any(is_lost) {
             lost.entry((&acl.principal, description)).or_default().insert(acl.operation.name());
         }

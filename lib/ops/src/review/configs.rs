@@ -14,6 +14,7 @@ use super::{elections, judge, limits, predict};
 use crate::config::key_change::{KeyChange, TargetName};
 use crate::topic::measure::all_partitions;
 
+/// Describes the config changes, applies them to the predicted state, and adds their warnings and refusals to the review.
 pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &mut Review) -> Step {
     let operations: BTreeSet<Operation> = changes.iter().map(|change| operation(&change.target)).collect();
     let changes: Vec<&KeyChange> = changes.iter().filter(|change| !change.is_idle()).collect();
@@ -27,9 +28,10 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
 
     warn_of_consequences(&changes, state, review);
     check_offline_partitions(&changes, state, review);
-    let minimums = changes.iter().filter(|change| change.key == MIN_ISR);
+
+    let min_isr_changes = changes.iter().filter(|change| change.key == MIN_ISR);
     let affected: Vec<String> =
-        minimums.flat_map(|change| predict::topics_of(change, &state.facts)).collect();
+        min_isr_changes.flat_map(|change| predict::topics_of(change, &state.facts)).collect();
     judge::warn_of_unknown(affected.iter().map(String::as_str), &state.facts, review);
     let hidden = format!(
         "topics that this user may not describe get the new {MIN_ISR} too, and may stop taking writes"
@@ -38,12 +40,12 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
 
     let mut targets: Vec<String> = changes.iter().map(|change| name(&change.target)).collect();
     targets.dedup();
-    let of = match targets.as_slice() {
+    let subject = match targets.as_slice() {
         [one] => one.clone(),
         many => counted(many.len(), "resource"),
     };
     Step {
-        action: format!("change {} of {of}", counted(changes.len(), "config")),
+        action: format!("change {} of {subject}", counted(changes.len(), "config")),
         operations: Vec::from_iter(operations),
         risk: Risk::Careful,
         rows: changes.iter().map(|change| row(change, name)).collect(),
@@ -96,20 +98,23 @@ fn consequences(change: &KeyChange, state: &State) -> BTreeSet<(Risk, &'static s
 }
 
 /// Adds one warning for each config and consequence, the losses first, with the number of records if the state has it.
+/// Also raises the risk of the review.
 fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Review) {
-    let mut found: BTreeMap<_, Vec<&ConfigTarget>> = BTreeMap::new();
+    let mut targets_by_consequence: BTreeMap<_, Vec<&ConfigTarget>> = BTreeMap::new();
     for change in changes {
         for (risk, consequence) in consequences(change, state) {
             review.raise(risk);
-            found
-                .entry((risk != Risk::Lossy, change.key.as_str(), consequence))
+            // `false` sorts first, and so do the losses.
+            let is_harmless = risk != Risk::Lossy;
+            targets_by_consequence
+                .entry((is_harmless, change.key.as_str(), consequence))
                 .or_default()
                 .push(&change.target);
         }
     }
 
-    review.warn(found.into_iter().map(|((is_harmless, key, consequence), targets)| {
-        let of = match targets.as_slice() {
+    review.warn(targets_by_consequence.into_iter().map(|((is_harmless, key, consequence), targets)| {
+        let subject = match targets.as_slice() {
             [one] => one.to_string(),
             many => counted(many.len(), "resource"),
         };
@@ -117,12 +122,13 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
             ConfigTarget::Topic(name) if key == "retention.ms" => state.expiring_records.get(name).copied(),
             _ => None,
         };
-        let count = targets.iter().map(expiring).sum::<Option<i64>>();
+        let expiring_records = targets.iter().map(expiring).sum::<Option<i64>>();
 
         let text = format!(
-            "{key} of {of}: {consequence}{}",
-            count.map_or(String::new(), |count| format!(" ({count} at present)"))
+            "{key} of {subject}: {consequence}{}",
+            expiring_records.map_or(String::new(), |count| format!(" ({count} at present)"))
         );
+        // The key omits the count, which changes by itself. A saved plan may lack a predicted warning, but not a loss.
         if is_harmless {
             Warning::predicted_as(&format!("{key}: {consequence}"), text)
         } else {

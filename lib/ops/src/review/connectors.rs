@@ -7,6 +7,8 @@ use kr_text::list::comma_separated;
 use super::verdict::{Review, Risk, Step, Warning};
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 
+/// Describes the actions on connectors as one step with the highest of their risks. Warns of secrets that an undo cannot
+/// restore, and of workers that belong to another Kafka cluster.
 pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
     let mut step = Step::default();
     let mut verbs = Vec::new();
@@ -55,6 +57,7 @@ fn verb_and_risk(action: &ConnectorAction) -> (&'static str, Risk) {
     }
 }
 
+/// Adds the effect of an action on the connector `name` to the step, and a row for each config that changes.
 fn add_effects(name: &str, action: &ConnectorAction, step: &mut Step) {
     let effect = match action {
         ConnectorAction::Create(config, _) => format!("a new {}", config.class()),

@@ -16,6 +16,8 @@ pub const RETAINING_CONFIGS: [&str; 5] =
 /// Configs that limit the age of a new record; the second was replaced by the first in Kafka 3.6.
 const AGE_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"];
 
+/// Describes the copy of records and committed offsets. Warns of records that the target would lose, and of offsets that
+/// are replaced.
 pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let action = format!("copy {}", counted(copy.topics.len(), "topic"));
     let mut step = Step::new(action, Operation::PRODUCE, Risk::Routine);
@@ -86,12 +88,15 @@ fn replaces_timestamps(topic: &CopiedTopic) -> bool {
 fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
     let CopiedTopic { name, source_configs: source, target_configs: target, .. } = topic;
     let mut losses = Vec::new();
-    let mut add = |text: String, key: &str, remedy: &str| {
-        losses.push(format!("{name} {text} ({key}={}); {key}={remedy} prevents that", target[key]));
+    let mut add = |text: String, key: &str, safe_value: &str| {
+        losses.push(format!("{name} {text} ({key}={}); {key}={safe_value} prevents that", target[key]));
     };
 
-    let lower = |key| limit(target, key).zip(limit(source, key)).filter(|(own, usual)| own < usual);
-    let exceeded = |key| {
+    // Returns the limits of the target and of the source, if that of the target is lower.
+    let lower_in_target =
+        |key| limit(target, key).zip(limit(source, key)).filter(|(own, of_source)| own < of_source);
+    // Returns the timestamp of the oldest record, if it is older than this limit of the target allows.
+    let too_old_for = |key| {
         topic.oldest_ms.filter(|ms| limit(target, key).is_some_and(|most| now_ms.saturating_sub(*ms) > most))
     };
 
@@ -102,23 +107,24 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
             "message.timestamp.type",
             "CreateTime",
         );
-    } else if let Some((key, ms)) = AGE_LIMITS.into_iter().find_map(|key| Some((key, exceeded(key)?))) {
+    } else if let Some((key, ms)) = AGE_LIMITS.into_iter().find_map(|key| Some((key, too_old_for(key)?))) {
         add(format!("rejects old records, such as those from {}", show_time(ms)), key, &i64::MAX.to_string());
     }
 
-    if has_policy(target, "delete") != Some(false) {
+    let may_delete = has_policy(target, "delete") != Some(false);
+    if may_delete {
         let had_no_retention = has_policy(source, "delete") == Some(false);
         let has_retention = limit(target, "retention.ms").is_some_and(|own| own < i64::MAX);
-        if !replaces_times && let Some(ms) = exceeded("retention.ms") {
+        if !replaces_times && let Some(ms) = too_old_for("retention.ms") {
             let text = format!("will soon delete old records, such as those from {}", show_time(ms));
             add(text, "retention.ms", "-1");
-        } else if has_retention && (had_no_retention || lower("retention.ms").is_some()) {
+        } else if has_retention && (had_no_retention || lower_in_target("retention.ms").is_some()) {
             add("deletes records earlier than the source".to_owned(), "retention.ms", "-1");
         }
 
         let too_small =
             limit(target, "retention.bytes").zip(topic.restored_bytes).filter(|(own, size)| own < size);
-        if let Some((own, _)) = lower("retention.bytes").or(too_small) {
+        if let Some((own, _)) = lower_in_target("retention.bytes").or(too_small) {
             let size = human_bytes(own.unsigned_abs());
             let other = if too_small.is_some() { "archive has" } else { "source" };
             add(format!("keeps only {size} per partition, less than the {other}"), "retention.bytes", "-1");
@@ -132,14 +138,15 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
             "delete",
         );
     }
-    if let Some((_, usual)) = lower("max.message.bytes") {
+    if let Some((_, of_source)) = lower_in_target("max.message.bytes") {
         add(
             "rejects large records that the source accepts".to_owned(),
             "max.message.bytes",
-            &usual.to_string(),
+            &of_source.to_string(),
         );
     }
 
+    // Every topic has this config, so it is missing only if the configs could not be read.
     if !target.contains_key("retention.ms") {
         losses.push(format!(
             "cannot read the configs of {name} in the target, which may change or delete the records"

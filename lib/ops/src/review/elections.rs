@@ -16,6 +16,8 @@ use super::verdict::{Review, Risk, Step, Warning};
 pub const ELECT_FIRST: &str =
     "bring its brokers back, or first elect its most complete replica; see `kr partition explain`";
 
+/// Describes an election, and sets the new leaders in the predicted state. Refuses an unclean election that would pick a
+/// replica with fewer records than another running one.
 pub fn elect(
     election: Election,
     partitions: &[TopicPartition],

@@ -13,6 +13,7 @@ use crate::change::{DeletedGroup, GroupOffsets, OffsetEdit, RemovedMember};
 /// Maximum number of partitions listed in the question.
 const EFFECTS_MAX: usize = 40;
 
+/// Describes the offsets that are committed or deleted, with the number of records that the groups skip or read again.
 pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
     let edits: Vec<(&str, &OffsetEdit)> = groups
         .iter()
@@ -21,7 +22,9 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
     if edits.is_empty() {
         return Step::default();
     }
-    let has = |is_commit| edits.iter().any(|(_, edit)| edit.after.is_some() == is_commit);
+
+    let has_commits = edits.iter().any(|(_, edit)| edit.after.is_some());
+    let has_deletions = edits.iter().any(|(_, edit)| edit.after.is_none());
     let state = |group: &GroupOffsets| Some(format!("group {} is {}", group.group, group.state.as_ref()?));
     let mut effects: Vec<String> = groups.iter().filter_map(state).collect();
     let mut rows: Vec<String> =
@@ -31,20 +34,23 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
         rows.push(format!("and {more}; use --dry-run to list all"));
     }
 
-    let sum = |sign: i64| {
-        edits.iter().map(|(_, edit)| edit.skipped.saturating_mul(sign).max(0)).fold(0, i64::saturating_add)
-    };
-    effects.extend(
-        has(true)
-            .then(|| format!("in total, reads {} again and skips {}", counted(sum(-1), "record"), sum(1))),
-    );
-    let of = name_groups(groups);
+    if has_commits {
+        // `skipped` is negative for records that are read again.
+        let skips = edits.iter().map(|(_, edit)| edit.skipped);
+        let read_again =
+            skips.clone().map(|count| count.saturating_neg().max(0)).fold(0, i64::saturating_add);
+        let skipped = skips.map(|count| count.max(0)).fold(0, i64::saturating_add);
+        effects.push(format!("in total, reads {} again and skips {skipped}", counted(read_again, "record")));
+    }
+
+    let subject = name_groups(groups);
     let operations =
-        [(Operation::GROUP_OFFSETS_SET, has(true)), (Operation::GROUP_OFFSETS_DELETE, has(false))];
+        [(Operation::GROUP_OFFSETS_SET, has_commits), (Operation::GROUP_OFFSETS_DELETE, has_deletions)];
     Step {
-        action: match has(true) {
-            true => format!("set the offsets of {of} in {}", counted(edits.len(), "partition")),
-            false => format!("delete {} of {of}", counted(edits.len(), "offset")),
+        action: if has_commits {
+            format!("set the offsets of {subject} in {}", counted(edits.len(), "partition"))
+        } else {
+            format!("delete {} of {subject}", counted(edits.len(), "offset"))
         },
         operations: operations
             .into_iter()

@@ -119,18 +119,19 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Reports the state in which the cluster ends, when all reassignments have run as far as they can.
+    /// Advances the predicted state until all reassignments have run as far as they can. Warns of the problems that are new
+    /// then, and stores the changed partitions in the review.
     pub fn check_end(mut self, state: &mut State, review: &mut Review) {
         // The changes are not responsible for what the reassignments of others lead to.
-        let mut unchanged = self.before.clone();
-        predict::finish_moves(&mut unchanged);
-        self.rejecting.extend(rejecting(&unchanged));
+        let mut baseline = self.before.clone();
+        predict::finish_moves(&mut baseline);
+        self.rejecting.extend(rejecting(&baseline));
 
         predict::finish_moves(&mut state.facts);
         self.check_step(state, review);
-        review.warn(unreachable_leaders(&unchanged, &state.facts));
+        review.warn(unreachable_leaders(&baseline, &state.facts));
 
-        let causes = new_causes(&unchanged, &state.facts);
+        let causes = new_causes(&baseline, &state.facts);
         review.warn(causes.iter().map(|cause| {
             Warning::predicted_as(
                 &format!("{} of {}", cause.kind.name(), cause.target),
@@ -138,7 +139,7 @@ impl<'a> Judge<'a> {
             )
         }));
 
-        for findings in new_findings(&unchanged, &state.facts, &causes).into_values() {
+        for findings in new_findings(&baseline, &state.facts, &causes).into_values() {
             review.warn(findings.iter().map(|Finding { check, symptom, .. }| {
                 Warning::predicted_as(
                     &format!("{} of {}", check.id, symptom.subject),
@@ -202,10 +203,11 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<Che
     for finding in findings {
         let id = finding.check.id;
         let subject = &finding.symptom.subject;
-        let had = |id| known.contains(&(id, subject.clone()));
+        let was_found = |id| known.contains(&(id, subject.clone()));
+        // `DEGREES` lists the worst first. A problem that only gets milder is not new.
         let was_worse =
-            DEGREES.contains(&id) && DEGREES.into_iter().take_while(|worse| *worse != id).any(had);
-        if had(id) || was_worse {
+            DEGREES.contains(&id) && DEGREES.into_iter().take_while(|worse| *worse != id).any(was_found);
+        if was_found(id) || was_worse {
             continue;
         }
 
@@ -213,9 +215,8 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<Che
             Target::Topic(name) => predict::topic(before, name).is_some(),
             _ => true,
         };
-        let is_reported =
-            existed && OF_STEPS.contains(&id) || causes.iter().any(|cause| cause.explains(id, subject));
-        if is_reported {
+        let is_reported_by_step = existed && OF_STEPS.contains(&id);
+        if is_reported_by_step || causes.iter().any(|cause| cause.explains(id, subject)) {
             continue;
         }
 

@@ -42,6 +42,7 @@ fn limit(value: Option<&str>) -> Option<i64> {
 
 /// Returns the consequences of a change for a topic that then has these configs. Unknown values count as a loss.
 pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str)> {
+    // A config has no effect on a topic without the cleanup policy that it belongs to.
     let Some(key) = change.topic_key().filter(|key| missing_policy(key, topic).is_none()) else {
         return Vec::new();
     };
@@ -55,8 +56,10 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
         || after.is_none_or(|text| !text.is_ascii())
         || before.is_none() && limit(after) != Some(i64::MAX);
 
-    let has = |list: Option<&str>, policy: &str| list.map(|list| list_items(list).any(|item| item == policy));
-    let adds = |policy: &str| has(before, policy) != Some(true) && has(after, policy) != Some(false);
+    let has_policy =
+        |list: Option<&str>, policy: &str| list.map(|list| list_items(list).any(|item| item == policy));
+    let may_add =
+        |policy: &str| has_policy(before, policy) != Some(true) && has_policy(after, policy) != Some(false);
     let keeps_all = [setting("retention.ms"), setting("retention.bytes")] == [Some(i64::MAX); 2];
     let exceeds_segment = setting("max.message.bytes")
         .zip(setting("segment.bytes"))
@@ -67,10 +70,10 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
     let warning = |text| vec![(Risk::Careful, text)];
     match key {
         "retention.ms" | "retention.bytes" | "delete.retention.ms" if may_be_lower => loss(DELETES),
-        "cleanup.policy" if adds("compact") => {
+        "cleanup.policy" if may_add("compact") => {
             [loss(DELETES), warning("new records without a key will be rejected")].concat()
         }
-        "cleanup.policy" if adds("delete") && !keeps_all => loss(DELETES),
+        "cleanup.policy" if may_add("delete") && !keeps_all => loss(DELETES),
         "min.compaction.lag.ms" if is_lower => loss(sooner),
         "max.compaction.lag.ms" if is_lower => warning(sooner),
         "remote.storage.enable" if before == Some("true") && after != before => {
@@ -116,11 +119,12 @@ pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
     let lowest = |value: &Option<String>| {
         list_items(value.as_ref()?).filter_map(|item| limit(item.rsplit(':').next())).min()
     };
-    let after =
+    // Only a limit that is new or lower than before can reject further connections.
+    let new_limit =
         lowest(&change.after).filter(|after| lowest(&change.before).is_none_or(|before| *after < before))?;
 
     let counts_all = ["max.connections", "max.connections.per.ip"].iter().any(has_key);
-    match after {
+    match new_limit {
         // A broker needs several connections to each other one, and so does a single client.
         ..5 if counts_all => {
             Some((Risk::Lossy, "this locks out clients and other brokers, and also the undo of this change"))

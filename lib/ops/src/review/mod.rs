@@ -103,6 +103,7 @@ fn review(before: &State, intent: &Intent) -> Review {
         review.raise(Risk::Careful);
     }
     if intent.is_unsafe {
+        // With `--unsafe`, refusals become warnings.
         let overridden = std::mem::take(&mut review.refusals).into_iter();
         review.warn(overridden.map(|refusal| Warning::from(refusal.reason)));
     }

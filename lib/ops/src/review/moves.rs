@@ -21,6 +21,7 @@ use crate::reassign::requested::directories;
 /// Size of a partition that a new replica copies with one request (`replica.fetch.max.bytes`).
 const ONE_FETCH_BYTES: u64 = 1 << 20;
 
+/// Describes a reassignment, adds its warnings and refusals to the review, and starts its moves in the predicted state.
 pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> Step {
     let moves = &wanted.moves;
     let throttle = wanted.how.throttle;
@@ -51,10 +52,12 @@ pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> S
     check_possible(moves, state, review);
 
     for Move { partition: name, to, bytes, .. } in moves {
-        let before = elections::erased_records(name, state);
+        // The order of the replicas decides an unclean election. Refuse only a loss that this move causes or changes.
+        let loss_before = elections::erased_records(name, state);
         predict::update(&mut state.facts, name, |placement, facts| placement.reassign(to, facts));
-        if let Some(reason) =
-            elections::erased_records(name, state).filter(|after| Some(after) != before.as_ref())
+        let loss_after = elections::erased_records(name, state);
+        if loss_after != loss_before
+            && let Some(reason) = loss_after
         {
             review.refuse(reason, &[elections::ELECT_FIRST]);
         }
@@ -177,6 +180,7 @@ fn loses_copies(change: &Move, state: &State) -> bool {
         .any(|node| change.to.len() == 1 || predict::is_live(&state.facts, node) || is_in_sync(node))
 }
 
+/// Describes the cost of the moves, their changes to replicas and preferred leaders, and the throttle.
 fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec<String> {
     let costs = CostSummary::from(&cost(moves));
     let mut effects = vec![costs.line()];
@@ -189,7 +193,7 @@ fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec
             .push(format!("{} deleted, {dead} of them on dead brokers", counted(removed.len(), "replica")));
     }
 
-    let count = |is: fn(&Move) -> bool| moves.iter().filter(|change| is(change)).count();
+    let count = |predicate: fn(&Move) -> bool| moves.iter().filter(|change| predicate(change)).count();
     let under_replicated = state
         .facts
         .partitions()

@@ -17,6 +17,7 @@ use super::verdict::{Review, Risk, Step};
 use crate::change::FeatureLevel;
 use crate::cluster::feature::format_level;
 
+/// Describes an upgrade or downgrade of feature levels. Downgrades and irreversible upgrades count as lossy.
 pub fn set_features(
     direction: UpgradeType,
     levels: &[FeatureLevel],
@@ -29,6 +30,7 @@ pub fn set_features(
     let rows = levels.iter().map(effect).collect();
 
     let mut effects = Vec::new();
+    // An upgrade is irreversible if the downgrade between the same levels would lose metadata.
     let is_one_way = levels.iter().any(|FeatureLevel { name, before, after }| {
         name == METADATA_VERSION && downgrade_loses_metadata(*before.max(after), *before.min(after))
     });
@@ -110,6 +112,8 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
     }
 }
 
+/// Describes the removal of a broker's registration, and removes the broker from the predicted state. Refuses it if the
+/// broker is running or the cluster uses ZooKeeper, and warns of the replicas that it still has.
 pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> Step {
     if state.facts.profile.store == MetadataStore::ZooKeeper {
         let hint = "there is nothing to do: the registration ends when the broker stops";

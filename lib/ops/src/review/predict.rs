@@ -58,6 +58,7 @@ impl Placement {
     }
 
     /// Starts a reassignment, or replaces the one in progress. Like the sender, it cancels that one first if it must.
+    /// The reassignment ends at once if it has no replica to wait for.
     pub fn reassign(&mut self, target: &[NodeId], facts: &Facts) {
         if self.moving.as_ref().is_some_and(|moving| moving.obstructs(target)) {
             self.cancel();
@@ -75,9 +76,11 @@ impl Placement {
         let mut adding = without(target, &partition.replicas);
         let mut removing = without(&partition.replicas, target);
         partition.offline.extend(adding.iter().filter(|id| !is_live(facts, **id)));
+        // The KRaft controller lists the removed replicas in ascending order.
         if self.profile.store != MetadataStore::ZooKeeper {
             removing.sort_unstable();
         }
+        // The new replicas of a replaced reassignment still count as being added.
         if adding.is_empty()
             && let Some(earlier) = &self.moving
         {
@@ -230,13 +233,18 @@ pub fn replication_factor(new: &NewTopic, defaults: &Settings) -> Option<usize> 
 
 /// Adds a topic. Without an assignment, one partition stands for all, on brokers in as many racks as possible.
 pub fn create_topic(facts: &mut Facts, new: &NewTopic, defaults: &Settings) {
+    // The topics are sorted by name. `Err` has the index at which a missing one belongs.
     let Err(index) = position(facts, &new.name) else { return };
     let mut assignments = new.assignments.clone();
     if assignments.is_empty() {
         // Brokers that run come first. Kafka uses fenced ones only if there are too few others.
         let mut racks = BTreeSet::new();
-        let mut brokers: Vec<_> =
-            facts.in_service().map(|broker| (!racks.insert(&broker.rack), broker.id)).collect();
+        let mut brokers = Vec::new();
+        for broker in facts.in_service() {
+            // The first broker of each rack sorts before all others.
+            let repeats_rack = !racks.insert(&broker.rack);
+            brokers.push((repeats_rack, broker.id));
+        }
         brokers.sort_unstable();
         let fenced = facts.brokers.iter().map(|broker| broker.id).filter(|id| !is_live(facts, *id));
         let candidates: Vec<NodeId> = brokers.into_iter().map(|(_, id)| id).chain(fenced).collect();

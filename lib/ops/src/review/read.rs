@@ -48,7 +48,7 @@ const BROKER_WAIT: Duration = Duration::from_secs(2);
 
 /// Reads everything that the review of these changes needs. Fails if this user may not set their throttle.
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
-    // This discards the gaps that the client has noted, so it comes first.
+    // Reading the ACLs discards the client's notes of data that it could not read, so it comes first.
     let access = access(client, changes).await?;
     let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, None).await? };
     read_offline_partitions(client, &mut state).await;
@@ -78,7 +78,8 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
             Change::TrimPartitions(trims) if !trims.is_empty() => {
                 let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
                 let (readers, knows_all) = known_readers(client, &Vec::from_iter(topics)).await;
-                (state.readers, state.hides_readers) = (readers, !knows_all);
+                state.readers = readers;
+                state.hides_readers = !knows_all;
             }
             Change::SetConfigs(changes, _) => {
                 state.expiring_records.extend(expiring_records(client, changes).await);
@@ -111,6 +112,7 @@ struct Touched<'a> {
     is_all: bool,
 }
 
+/// Returns the topics whose partitions the review must read. A change to a broker can touch all topics.
 fn touched(changes: &[Change]) -> Touched<'_> {
     let mut touched = Touched::default();
     for change in changes {
@@ -152,6 +154,7 @@ pub(super) async fn partitions(
 ) -> Result<State, Error> {
     let Touched { names, is_all } = touched(changes);
     let mut state = State::default();
+    // Controllers do not describe topics.
     if client.options().controllers {
         return Ok(State { hides_topics: is_all, ..state });
     }
@@ -172,6 +175,7 @@ pub(super) async fn partitions(
         (described, topic_configs) = tokio::join!(client.describe_topics(&names), configs_of(names.clone()));
         topics.extend(described?.into_iter().filter_map(|(_, topic)| topic.ok()));
     }
+    // The prediction finds topics by binary search.
     topics.sort_by(|one, other| one.name.cmp(&other.name));
 
     let (reassignments, profile) = tokio::join!(client.reassignments_of(&topics), client.profile());
@@ -270,10 +274,11 @@ async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) 
 async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<String, i64> {
     let now_ms = Timestamp::now().as_millisecond();
 
+    // A change of `retention.ms` has a consequence only if it may lower the value.
     let shorter = changes.iter().filter(|change| {
         change.key == "retention.ms" && !limits::of_topic(change, &Settings::new()).is_empty()
     });
-    let limits: BTreeMap<&str, i64> = shorter
+    let cutoffs_ms: BTreeMap<&str, i64> = shorter
         .filter_map(|change| match (&change.target, change.after.as_ref()?.parse::<i64>()) {
             (ConfigTarget::Topic(name), Ok(retention_ms)) => {
                 Some((name.as_str(), now_ms.saturating_sub(retention_ms).max(0)))
@@ -281,25 +286,27 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
             _ => None,
         })
         .collect();
-    if limits.is_empty() {
+    if cutoffs_ms.is_empty() {
         return BTreeMap::new();
     }
 
-    let names: Vec<&str> = limits.keys().copied().collect();
+    let names: Vec<&str> = cutoffs_ms.keys().copied().collect();
     let topics = existing_topics(client, &names).await.unwrap_or_default();
     let partitions = measure::all_partitions(topics.values());
-    let at_limit = |name: &TopicPartition| (name.clone(), OffsetSpec::Timestamp(limits[&*name.topic]));
-    let wanted: Vec<_> = partitions.iter().map(at_limit).collect();
+    let at_cutoff = |name: &TopicPartition| (name.clone(), OffsetSpec::Timestamp(cutoffs_ms[&*name.topic]));
+    let wanted: Vec<_> = partitions.iter().map(at_cutoff).collect();
     let (ends, kept) = tokio::join!(
         Ends::of(client, &partitions),
         client.offsets_now(&wanted, IsolationLevel::ReadUncommitted)
     );
 
-    let older = |name: TopicPartition| {
+    let count_expiring = |name: TopicPartition| {
+        // Without a record after the cutoff, all records up to the end expire.
         let first_kept = kept.get(&name)?.as_ref().ok()?.offset.or(ends.ends.get(&name).copied())?;
         Some((first_kept - *ends.starts.get(&name)?).max(0))
     };
-    let count = |topic: &Topic| measure::all_partitions([topic]).into_iter().map(older).sum::<Option<i64>>();
+    let count =
+        |topic: &Topic| measure::all_partitions([topic]).into_iter().map(count_expiring).sum::<Option<i64>>();
     topics.values().filter_map(|topic| Some((topic.name.clone(), count(topic)?))).collect()
 }
 
@@ -365,20 +372,24 @@ pub fn caller(client: &Client) -> Caller {
     match (security.protocol(), sasl.mechanism.as_deref()) {
         // The principal of a certificate depends on `ssl.principal.mapping.rules`.
         (SecurityProtocol::Ssl, _) if security.tls().key.is_some() => {
-            let own = identity(security.tls()).ok().flatten().and_then(|own| own.chain.into_iter().next());
-            let common_name = own.as_ref().and_then(CertificateView::of).and_then(|view| view.common_name);
-            let names = own.as_ref().and_then(distinguished_name).into_iter().chain(common_name);
+            let certificate =
+                identity(security.tls()).ok().flatten().and_then(|own| own.chain.into_iter().next());
+            let common_name =
+                certificate.as_ref().and_then(CertificateView::of).and_then(|view| view.common_name);
+            let names = certificate.as_ref().and_then(distinguished_name).into_iter().chain(common_name);
             caller.likely_principals = names.map(|name| as_principal(&name)).collect();
         }
         (SecurityProtocol::Plaintext | SecurityProtocol::Ssl, _) => {
             caller.principal = Some(as_principal("ANONYMOUS"))
         }
+        // The principal is the owner of the token, which the options do not name.
         _ if sasl.is_delegation_token => {}
         (_, Some(name)) if name.eq_ignore_ascii_case("PLAIN") || ScramMechanism::named(name).is_some() => {
             caller.principal = sasl.username.as_deref().map(as_principal);
             let login = |(user, mechanism)| ScramLogin { user, mechanism, password: sasl.password.clone() };
             caller.login = sasl.username.clone().zip(ScramMechanism::named(name)).map(login);
         }
+        // With OAuth and Kerberos, the broker derives the principal, so these names are guesses.
         _ => {
             let names = sasl.oauth.client_id.iter().chain(&sasl.oauth.unsecured_subject);
             // Kafka's default rule keeps the first part of a Kerberos principal.

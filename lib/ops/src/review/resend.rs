@@ -9,6 +9,7 @@ use crate::change::{Resend, ResendTarget};
 /// Maximum number of groups that are named for a target.
 const GROUPS_NAMED: usize = 10;
 
+/// Describes a run that resends records or only marks them as done, with examples of the records.
 pub(super) fn send(
     Resend { source, group, targets, skipped, examples }: &Resend,
     review: &mut Review,

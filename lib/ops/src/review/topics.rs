@@ -52,13 +52,15 @@ pub fn create(topics: &[NewTopic], state: &mut State) -> Step {
     }
 }
 
+/// Describes the new partitions, and adds them to the predicted state. Warns of keys that move to other partitions, and of
+/// groups that may skip records.
 pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review: &mut Review) -> Step {
     let added: usize = increases.iter().map(|increase| increase.after.saturating_sub(increase.before)).sum();
-    let of = match increases {
+    let subject = match increases {
         [one] => format!("topic \"{}\"", one.topic),
         many => counted(many.len(), "topic"),
     };
-    let action = format!("add {} to {of}", counted(added, "partition"));
+    let action = format!("add {} to {subject}", counted(added, "partition"));
     let mut step =
         Step { partitions: added, ..Step::new(action, Operation::TOPIC_ADD_PARTITIONS, Risk::Careful) };
     let mut warnings = Vec::new();
@@ -98,15 +100,17 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
     step
 }
 
+/// Describes the deletion of the oldest records of partitions. Warns of each group that has not read them all.
 pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
-    let of_partition: BTreeMap<&TopicPartition, &Trim> =
+    let by_partition: BTreeMap<&TopicPartition, &Trim> =
         trims.iter().map(|trim| (&trim.partition, trim)).collect();
-    let unread = |reader: &Reader| {
-        let unread = reader.consumed.iter().filter_map(|(partition, committed)| {
-            let trim = of_partition.get(partition)?;
-            Some((trim.new_start - committed.as_ref()?.offset.0.max(trim.start)).max(0))
+    let unread_warning = |reader: &Reader| {
+        let unread_by_partition = reader.consumed.iter().filter_map(|(partition, committed)| {
+            let trim = by_partition.get(partition)?;
+            let first_unread = committed.as_ref()?.offset.0.max(trim.start);
+            Some((trim.new_start - first_unread).max(0))
         });
-        let unread = unread.fold(0, i64::saturating_add);
+        let unread = unread_by_partition.fold(0, i64::saturating_add);
         let group = &reader.group.id;
         (unread > 0).then(|| {
             format!("group \"{group}\" loses up to {} that it has not read", counted(unread, "record"))
@@ -115,7 +119,7 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
 
     let unknown = "not all groups could be examined: some may lose records that they have not read";
     review.warn(state.hides_readers.then(|| unknown.to_owned()));
-    review.warn(state.readers.iter().filter_map(unread));
+    review.warn(state.readers.iter().filter_map(unread_warning));
 
     let effect = |Trim { partition, start, end, new_start }: &Trim| {
         format!(
