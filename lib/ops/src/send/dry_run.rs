@@ -42,6 +42,7 @@ pub async fn validate(client: &Client, changes: &[Change]) -> Result<Sent, OpsEr
                 let denials = denied::groups(client, ids, AclOperation::Read, "remove members of").await;
                 sent.record(denials, Target::Group);
 
+                // A member without a client is not in the group. It is reported only if nothing has failed before.
                 let unknown = members
                     .iter()
                     .filter(|member| member.client.is_none() && sent.failures.is_empty())
@@ -54,7 +55,10 @@ pub async fn validate(client: &Client, changes: &[Change]) -> Result<Sent, OpsEr
             }
             // This fails like the creation if tokens are disabled or not allowed on this connection.
             Change::CreateToken { .. } => drop(client.list_tokens(None).await?),
-            _ => requests::send_or_validate(client, change, true, &mut sent).await?,
+            _ => {
+                let validate_only = true;
+                requests::send_or_validate(client, change, validate_only, &mut sent).await?
+            }
         }
     }
     Ok(sent)

@@ -31,7 +31,8 @@ pub struct SendOptions {
     pub passwords: Passwords,
 }
 
-/// Makes changes that the user has confirmed. Fails if the review refuses them, or if a request gets no answer.
+/// Makes changes that the user has confirmed, up to the first step with a failure, and returns the results with their undo
+/// data. Fails if the review refuses them, or if a request gets no answer.
 pub async fn send(
     client: &Client,
     reviewed: &Reviewed,
@@ -47,7 +48,8 @@ pub async fn send(
     let observer = &mut Journaled { observer, is_plan };
 
     let mut sent = Sent::default();
-    let mut parts = Some(Vec::new());
+    // This becomes `None` after a step for which the journal has no undo.
+    let mut undo_parts = Some(Vec::new());
     let mut has_moved = false;
     for change in &intent.changes {
         has_moved |= matches!(change, Change::MoveReplicas(_));
@@ -57,18 +59,20 @@ pub async fn send(
         wait::until_ready(client, change, observer).await?;
         let change = &*requests::with_new_partitions(client, change, observer).await?;
 
+        // The definitions of topics must be read before their deletion.
         let deleted = undo::deleted_topics(client, change).await;
-        let with_step = |sent: &Sent| {
+        let undo_with_this_step = |sent: &Sent| {
             let is_changed =
                 |target: &Target| if is_plan { sent.may_be_made(target) } else { sent.is_made(target) };
-            Some([parts.clone()?, undo::of(change, sent, &deleted, &is_changed)?].concat())
+            Some([undo_parts.clone()?, undo::of(change, sent, &deleted, &is_changed)?].concat())
         };
-        if is_plan && let Some(parts) = with_step(&sent) {
+        if is_plan && let Some(parts) = undo_with_this_step(&sent) {
             observer.notify(Event::Intent(UndoData::Parts { parts }));
         }
 
         Box::pin(requests::send(client, change, options, &mut sent, observer)).await?;
-        parts = with_step(&sent);
+        // Derive the undo again, now without the objects that have failed.
+        undo_parts = undo_with_this_step(&sent);
         sent.steps += 1;
         if !sent.failures.is_empty() {
             break;
@@ -78,7 +82,7 @@ pub async fn send(
     if is_plan {
         catch_up(client).await;
     }
-    sent.undo = parts.and_then(|mut parts| {
+    sent.undo = undo_parts.and_then(|mut parts| {
         if is_plan || parts.len() > 1 { Some(UndoData::Parts { parts }) } else { parts.pop() }
     });
     Ok(sent)

@@ -64,17 +64,19 @@ impl PlanExecution<'_> {
         }
 
         let mut report = Report::default();
-        let moved = self.waves(&throttles, &mut report, observer).await;
-        if !throttles.is_empty() && !is_interrupted(&moved) {
+        let outcome = self.waves(&throttles, &mut report, observer).await;
+        if !throttles.is_empty() && !is_interrupted(&outcome) {
             let left = throttle::restore(self.client, &throttles, store, observer).await;
             if !left.is_empty() {
                 observer.warn(format!("throttles remain at {}", left.join(", ")));
                 observer.notify(Event::Hint("remove them with `kr throttle clear --stale`".to_owned()));
             }
         }
-        moved.map(|()| report)
+        outcome.map(|()| report)
     }
 
+    /// Starts the moves wave by wave, and adds their results to the report. Waits for each wave unless the step only starts
+    /// the moves.
     async fn waves(
         &self,
         throttles: &[ConfigsBefore],
@@ -88,6 +90,7 @@ impl PlanExecution<'_> {
             if self.step.how.pauses_on_urp {
                 self.wait_for_health(observer).await?;
             }
+            // Another run may have removed the throttles since the previous wave.
             if !report.items.is_empty() {
                 throttle::renew(self.client, throttles, observer).await;
             }
@@ -116,7 +119,8 @@ impl PlanExecution<'_> {
         Ok(())
     }
 
-    /// Starts a wave. Moves that cannot be started are added to the failures.
+    /// Starts a wave with its moves between log directories, and returns the moves that have started. The others are added to
+    /// the failures.
     async fn start<'m>(
         &self,
         wave: &'m [Move],
@@ -129,6 +133,7 @@ impl PlanExecution<'_> {
             under_way.get(&change.partition).is_some_and(|moving| moving.obstructs(&change.to))
         };
 
+        // The first request cancels running reassignments that obstruct the new ones. The second starts the new ones.
         for is_cancellation in [true, false] {
             let request: BTreeMap<_, _> = started
                 .iter()
@@ -145,11 +150,22 @@ impl PlanExecution<'_> {
             }
         }
 
+        let unmoved = self.start_directory_moves(&started, report).await?;
+        // A move that keeps its brokers consists only of its moves between directories.
+        started.retain(|change| change.from != change.to || !unmoved.contains(&change.partition));
+        Ok(started)
+    }
+
+    /// Sends the requested log directories to the brokers. Adds rejections to the failures, and returns their partitions.
+    async fn start_directory_moves(
+        &self,
+        started: &[&Move],
+        report: &mut Report<Move>,
+    ) -> Result<BTreeSet<TopicPartition>, OpsError> {
         let mut directories: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
-        for change in &started {
-            for (node, directory) in
-                self.step.requested.get(&change.partition).into_iter().flat_map(|wanted| &wanted.directories)
-            {
+        for change in started {
+            let Some(wanted) = self.step.requested.get(&change.partition) else { continue };
+            for (node, directory) in &wanted.directories {
                 directories.entry(*node).or_default().insert(change.partition.clone(), directory.clone());
             }
         }
@@ -166,9 +182,7 @@ impl PlanExecution<'_> {
                 }
             }
         }
-
-        started.retain(|change| change.from != change.to || !unmoved.contains(&change.partition));
-        Ok(started)
+        Ok(unmoved)
     }
 
     /// Waits until a wave is complete, showing its progress and the slowest partition.
@@ -215,11 +229,12 @@ impl PlanExecution<'_> {
         let topics: BTreeSet<String> = sent.keys().map(|name| name.topic.to_string()).collect();
         let topics: Vec<String> = topics.into_iter().collect();
 
-        let mut most = 0;
+        let mut peak_count = 0;
         loop {
             let mut in_progress = Vec::new();
             for (broker, dirs) in self.client.describe_log_dirs(&brokers, Some(&topics)).await {
                 let replicas = dirs?.into_iter().flat_map(|dir| dir.replicas);
+                // A future replica is the copy in the new directory, until it replaces the original.
                 let is_ours = |replica: &kr_client::admin::LogDirReplica| {
                     replica.is_future && sent.contains_key(&replica.partition)
                 };
@@ -229,18 +244,18 @@ impl PlanExecution<'_> {
                 return Ok(());
             };
 
-            let bytes = |sum: u64, (_, replica): &(NodeId, kr_client::admin::LogDirReplica)| {
+            let add_bytes = |sum: u64, (_, replica): &(NodeId, kr_client::admin::LogDirReplica)| {
                 sum.saturating_add(u64::try_from(replica.bytes).unwrap_or(0))
             };
-            most = most.max(in_progress.len());
+            peak_count = peak_count.max(in_progress.len());
             let state = format!(
-                "{} of {most} replicas are being copied; {} on broker {broker} is {} behind",
+                "{} of {peak_count} replicas are being copied; {} on broker {broker} is {} behind",
                 in_progress.len(),
                 first.partition,
                 counted(first.offset_lag.max(0), "record")
             );
             let label = "moving replicas between log directories";
-            let done = in_progress.iter().fold(0, bytes);
+            let done = in_progress.iter().fold(0, add_bytes);
             observer.notify(Event::Progress(StepProgress { label, done, total: 0, state }));
             self.pause().await?;
         }

@@ -46,6 +46,7 @@ pub async fn send(client: &Client, groups: &[GroupOffsets], sent: &mut Sent, obs
     }
 }
 
+/// Commits the new offsets of a group, and reads them back. An accepted offset that is not found then counts as a failure.
 async fn commit(client: &Client, group: &GroupOffsets, sent: &mut Sent) -> Result<(), Error> {
     let id = &group.group;
     let wanted: BTreeMap<TopicPartition, NewOffset> =
@@ -59,7 +60,8 @@ async fn commit(client: &Client, group: &GroupOffsets, sent: &mut Sent) -> Resul
         }
         _ => client.set_group_offsets(id, &wanted).await?,
     };
-    if sent.values(results, |partition| Target::Offset(id.clone(), partition)).is_empty() {
+    let accepted = sent.values(results, |partition| Target::Offset(id.clone(), partition));
+    if accepted.is_empty() {
         return Ok(());
     }
 

@@ -81,13 +81,13 @@ pub async fn send(
         Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
             offsets::send(client, groups, sent, observer).await
         }
-        _ => send_to_members(client, change, sent).await?,
+        _ => send_to_groups_and_nodes(client, change, sent).await?,
     }
     Ok(())
 }
 
 /// Sends the steps about groups, transactions and nodes.
-async fn send_to_members(client: &Client, change: &Change, sent: &mut Sent) -> Result<(), OpsError> {
+async fn send_to_groups_and_nodes(client: &Client, change: &Change, sent: &mut Sent) -> Result<(), OpsError> {
     match change {
         Change::DeleteGroups(groups) => {
             let ids: Vec<String> = groups.iter().map(|group| group.group.clone()).collect();
@@ -144,11 +144,11 @@ pub async fn send_or_validate(
                 assignments: more.assignments.clone(),
             });
             let mut results = client.add_partitions(&new.collect::<Vec<_>>(), validate_only).await?;
-            // Before the moves, only a denial is certain.
-            let is_early = validate_only && increases.iter().any(|more| more.follows_moves);
-            results.retain(|(_, result)| {
-                !is_early || result.as_ref().is_err_and(|error| error.required_right().is_some())
-            });
+            // Before the moves that this step follows, only a denial is certain.
+            if validate_only && increases.iter().any(|more| more.follows_moves) {
+                let is_denial = |error: &Error| error.required_right().is_some();
+                results.retain(|(_, result)| result.as_ref().is_err_and(is_denial));
+            }
             sent.record(results, Target::Topic);
         }
         Change::SetConfigs(changes, name) => {

@@ -28,6 +28,7 @@ pub async fn deleted_topics(client: &Client, change: &Change) -> Vec<TopicBefore
 }
 
 /// Returns the parts that undo a step, or `None` if the journal has no form for it.
+/// `deleted` has the definitions of the topics that the step deletes. `is_changed` selects the objects to restore.
 pub fn of(
     change: &Change,
     sent: &Sent,
