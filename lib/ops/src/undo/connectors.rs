@@ -39,6 +39,8 @@ pub async fn plan(
     Ok((values, steps))
 }
 
+/// Compares a connector with a change in the journal, and returns the action that reverts the change. `is_as_left` in the
+/// result is false if someone has changed the connector since.
 async fn restoration(
     connect: &Connect,
     name: &str,
@@ -70,6 +72,7 @@ async fn restoration(
         (ConnectorChange::Configured { before, after }, Some(current)) => {
             Restoration { is_as_left: has_config(&current, after), ..of_config(current, before)? }
         }
+        // Someone has created a connector with this name since.
         (ConnectorChange::Deleted { config, .. }, Some(current)) => {
             Restoration { is_as_left: false, ..of_config(current, config)? }
         }
@@ -84,9 +87,15 @@ async fn restoration(
         }
         (ConnectorChange::OffsetsReset { before }, Some(current)) => {
             require_stopped(&current)?;
-            let now = connect.offsets(name).await?.len();
+            let offset_count = connect.offsets(name).await?.len();
+            let is_as_left = offset_count == 0;
             let set = ConnectorAction::SetOffsets(before.clone());
-            restoration(&counted(now, "offset"), &counted(before.len(), "offset"), now == 0, Some(set))
+            restoration(
+                &counted(offset_count, "offset"),
+                &counted(before.len(), "offset"),
+                is_as_left,
+                Some(set),
+            )
         }
     })
 }

@@ -97,12 +97,12 @@ pub async fn of_parts(
                 changes.extend([Change::AddAcls(acls(removed)), Change::RemoveAcls(acls(added))]);
             }
             UndoData::Quotas { quotas } => {
-                let back = |quota: &QuotaBefore| QuotaBefore {
+                let reversed = |quota: &QuotaBefore| QuotaBefore {
                     before: quota.after,
                     after: quota.before,
                     ..quota.clone()
                 };
-                changes.push(Change::SetQuotas(quotas.iter().map(back).collect()));
+                changes.push(Change::SetQuotas(quotas.iter().map(reversed).collect()));
             }
             UndoData::DeleteCredentials { credentials } => {
                 let named =

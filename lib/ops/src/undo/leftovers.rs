@@ -38,6 +38,7 @@ pub async fn read(
 ) -> Result<Leftovers, OpsError> {
     let mut leftovers = Leftovers::default();
     let UndoData::Parts { parts } = undo else { return Ok(leftovers) };
+    // Entries of earlier releases have no `Irreversible` parts, even if the change had such steps.
     if !parts.iter().any(|part| matches!(part, UndoData::Irreversible { .. })) {
         warn_of_unrecorded(entry, parts, observer);
     }
@@ -47,18 +48,18 @@ pub async fn read(
             UndoData::CreateTopics { topics } => {
                 leftovers.replaced_topics.extend(replaced_topics(client, topics, &entry.id).await?);
             }
-            UndoData::Irreversible { partitions, secrets } => {
+            UndoData::Irreversible { partitions: counts_before, secrets } => {
                 let secret =
                     |what: &String| not_restored(what, format!("{what}: Kafka does not reveal secrets"));
                 leftovers.permanent.extend(secrets.iter().map(secret));
 
-                let names: Vec<&str> = partitions.keys().map(String::as_str).collect();
+                let names: Vec<&str> = counts_before.keys().map(String::as_str).collect();
                 let topics =
                     if names.is_empty() { BTreeMap::new() } else { existing_topics(client, &names).await? };
-                for (name, topic) in
-                    topics.into_iter().filter(|(name, topic)| topic.partitions.len() > partitions[name])
-                {
-                    let before = counted(partitions[&name], "partition");
+                let grown =
+                    topics.into_iter().filter(|(name, topic)| topic.partitions.len() > counts_before[name]);
+                for (name, topic) in grown {
+                    let before = counted(counts_before[&name], "partition");
                     let now = topic.partitions.len();
                     let message = format!(
                         "the {before} of topic \"{name}\": it keeps {now}, because Kafka cannot remove any"

@@ -14,7 +14,8 @@ use crate::error::OpsError;
 use crate::report::{Failure, Report};
 use crate::send::Target;
 
-/// Compares the registry with the result of a change.
+/// Compares the registry with the result of a change. Fails if the version of the change no longer exists, not even as a
+/// soft-deleted one.
 async fn compare(registry: &Registry, change: &RegistryChange) -> Result<RestoredValue, OpsError> {
     let (subject, version, id) = match change {
         RegistryChange::Registered { subject, version, id }
@@ -64,7 +65,9 @@ async fn apply(
 ) -> Result<(), Error> {
     match change {
         RegistryChange::Registered { subject, version, .. } => {
-            match registry.delete(subject, Some(*version), false).await {
+            let is_permanent = false;
+            match registry.delete(subject, Some(*version), is_permanent).await {
+                // The version is already deleted.
                 Err(error) if error.is_not_found() => Ok(()),
                 outcome => outcome,
             }
@@ -78,13 +81,16 @@ async fn apply(
                 }
             }
 
-            registry.register(subject, &source, false).await?;
-            let restored = registry.lookup(subject, &source, false).await?;
+            let normalize = false;
+            registry.register(subject, &source, normalize).await?;
+            // The registration returns only the id, not the new version number.
+            let restored = registry.lookup(subject, &source, normalize).await?;
             renumbered.extend(restored.map(|restored| ((subject.clone(), *version), restored.version)));
             Ok(())
         }
         RegistryChange::Level { subject, before, .. } => {
             match registry.set_level(subject.as_deref(), before.as_deref().and_then(Level::from_name)).await {
+                // There is no level left to remove.
                 Err(error) if error.is_not_found() && before.is_none() => Ok(()),
                 outcome => outcome,
             }

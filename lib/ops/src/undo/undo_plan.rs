@@ -101,12 +101,14 @@ async fn configs(
     Ok(steps)
 }
 
+/// Describes the topics that a change has created and that the undo deletes. A topic is as the change left it if it has
+/// the same id, and only the records that the change wrote. Fails if a topic is already deleted.
 async fn created(
     client: &Client,
-    topics: &BTreeMap<String, Option<String>>,
+    ids_by_name: &BTreeMap<String, Option<String>>,
     written_by_change: &BTreeMap<String, i64>,
 ) -> Result<Vec<RestoredValue>, OpsError> {
-    let names: Vec<&str> = topics.keys().map(String::as_str).collect();
+    let names: Vec<&str> = ids_by_name.keys().map(String::as_str).collect();
     let mut existing = Vec::new();
     for (name, topic) in client.describe_topics(&names).await? {
         match topic {
@@ -126,7 +128,7 @@ async fn created(
     for topic in &existing {
         let name = &topic.name;
         let id = topic.id.map(|id| id.to_string());
-        let is_same = topics.get(name).is_some_and(|made| made.is_none() || *made == id);
+        let is_same = ids_by_name.get(name).is_some_and(|recorded| recorded.is_none() || *recorded == id);
 
         // New records in the topic would be lost.
         let partitions = measure::all_partitions([topic]);
