@@ -60,21 +60,24 @@ impl Resender {
             Source::new(&self.client, self.plan.partitions.iter().filter_map(read_plan).collect());
         'source: while let Some((partition, mut letters)) = source.next(&mut self.tally).await? {
             let Some(part) = self.plan.partitions.get(&partition) else { continue };
+            // The plan uses this mark for the records that are selected.
             letters.retain(|letter| part.selected.mark(letter.record.offset) == Mark::Unconfirmed);
             let mut routed = self.plan.router.route(letters, &mut self.tally).await?;
 
-            // A truncated log can have other records at the same offsets.
-            let confirmed = &self.plan.tally.records;
+            // Keep to the targets of the plan: a truncated log can have other records at the same offsets.
+            let planned_targets = &self.plan.tally.records;
             routed.retain(|(_, record)| {
-                confirmed.contains_key(&record.as_ref().map(|record| Arc::clone(&record.topic)))
+                planned_targets.contains_key(&record.as_ref().map(|record| Arc::clone(&record.topic)))
             });
 
             let mut round = Vec::new();
             // The pause comes between rounds, because the records of a round are unconfirmed until it ends.
+            // The final `None` ends the last round.
             for next in routed.into_iter().map(Some).chain([None]) {
                 let record = next.as_ref().and_then(|(_, record)| record.as_ref());
                 let wait = record.map_or(Duration::ZERO, |record| pause(record.size()));
-                if next.is_none() || !wait.is_zero() {
+                let ends_round = next.is_none() || !wait.is_zero();
+                if ends_round {
                     let due = tokio::time::Instant::now() + wait;
                     if is_stopped.get() {
                         return Ok(());
@@ -92,7 +95,8 @@ impl Resender {
         Ok(())
     }
 
-    /// Sends records of one partition. Fails if the progress cannot be stored.
+    /// Sends records of one partition, and adds their results to the tally. Stores the progress before and after.
+    /// Fails only if the progress cannot be stored, or if someone else has changed it.
     async fn send_round(
         &mut self,
         partition: &TopicPartition,
@@ -130,11 +134,13 @@ impl Resender {
                 Some(Err(error)) => Some(Arc::new(error)),
                 None => None,
             };
+            // A skipped record has no target and no delivery, and counts as done.
             let Some((error, target)) = error.zip(target.clone()) else {
                 part.progress.set(letter.offsets, Mark::Done);
                 *self.tally.records.entry(target).or_default() += 1;
                 continue;
             };
+            // A record that certainly was not written gets its earlier mark back.
             if !matches!(*error, Error::Unconfirmed(_)) {
                 part.progress.set(letter.offsets, before.mark(letter.record.offset));
             }

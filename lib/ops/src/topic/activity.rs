@@ -163,6 +163,7 @@ pub async fn judge(
             None => Verdict::UnknownWrites,
         };
 
+        // A compacted topic with records can be in use without writes or groups: applications read it at their start.
         if verdict == Verdict::Unused && !matches!(last_write, LastWrite::Never | LastWrite::Deleted) {
             may_be_tables.push(topic.name.clone());
         }

@@ -89,6 +89,7 @@ pub fn configs_to_keep_as_much(target: &TopicConfigs, source: &TopicConfigs) -> 
     if target_deletes || ends_compaction {
         for key in RETENTION_LIMITS {
             let Some((own, of_source)) = known_limits(key) else { continue };
+            // If either topic did not delete by retention so far, the target must not start to.
             let needed = if target_deletes && source_deletes { of_source } else { UNLIMITED };
             if own < needed {
                 changes.insert(key.to_owned(), limit_text(needed));

@@ -92,7 +92,7 @@ pub async fn existing_with_usage(
     Ok(topics.into_iter().map(|(name, topic)| (topic, usage.remove(&name).unwrap_or_default())).collect())
 }
 
-/// Requests the data of all topics at once.
+/// Returns the usage of each topic by name. The data of all topics is requested at once.
 pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<String, TopicUsage> {
     let partitions = measure::all_partitions(topics.iter().copied());
     let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
@@ -108,7 +108,8 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
     let (readers, knows_all_groups) = groups;
     let groups = groups_by_topic(&readers);
     let now_ms = Timestamp::now().as_millisecond();
-    let usage = |topic: &&Topic| {
+    let usage_of = |topic: &&Topic| {
+        // The number is unknown unless all partitions have answered.
         let active = producers.as_ref().and_then(|producers| {
             let partitions = measure::all_partitions([*topic]);
             let known = partitions.iter().map(|partition| producers.get(partition)?.as_ref().ok());
@@ -132,7 +133,7 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
         };
         (topic.name.clone(), usage)
     };
-    topics.iter().map(usage).collect()
+    topics.iter().map(usage_of).collect()
 }
 
 /// Returns the groups that are known to read these topics, and true if there are no others. Groups that are hidden from
