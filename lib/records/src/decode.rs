@@ -90,6 +90,7 @@ pub fn pairs(value: &Value) -> String {
     }
 }
 
+/// Decodes a record in the format of its topic. If that fails, returns its bytes with the reason.
 fn decode(record: &RecordRef<'_>) -> Decoded {
     let raw = |error: String| Decoded {
         name: None,
@@ -105,14 +106,14 @@ fn decode(record: &RecordRef<'_>) -> Decoded {
         }
         topic => {
             let Some(key) = record.key else { return raw("the record has no key".to_owned()) };
-            let both = |name, (key, value): (DisplayValue, DisplayValue)| (name, tree(key), tree(value));
+            let as_json = |name, (key, value): (DisplayValue, DisplayValue)| (name, tree(key), tree(value));
             match topic {
                 "__consumer_offsets" => GroupRecord::decode(key, record.value)
-                    .map(|record| record.map(|record| both(record.name(), record.show()))),
+                    .map(|record| record.map(|record| as_json(record.name(), record.show()))),
                 "__transaction_state" => TxnRecord::decode(key, record.value)
-                    .map(|record| record.map(|record| both(record.name(), record.show()))),
+                    .map(|record| record.map(|record| as_json(record.name(), record.show()))),
                 "__share_group_state" => ShareRecord::decode(key, record.value)
-                    .map(|record| record.map(|record| both(record.name(), record.show()))),
+                    .map(|record| record.map(|record| as_json(record.name(), record.show()))),
                 _ => return raw("this topic does not contain Kafka's internal records".to_owned()),
             }
         }

@@ -163,9 +163,11 @@ impl Deliveries {
         let Some(PendingRecord { origin, raw, progress }) = self.pending.pop_front() else { return };
         self.pending_bytes -= raw.len();
 
+        // `is_unknown` is true if the record may have been written.
         let (cause, is_unknown) = match (progress, result) {
             (Progress::Sent(size, _), Some(Ok(ack))) => {
                 self.add_acknowledged(size.topic, ack);
+                // The record counts as not written until its transaction is committed.
                 if self.is_transactional {
                     self.add_unconfirmed(origin, &raw, false);
                 }
@@ -183,6 +185,7 @@ impl Deliveries {
         };
 
         self.has_failures = true;
+        // Only the first failures keep their cause. Of the others, only the position in the input is kept.
         match cause {
             Some(cause) if self.failures.len() < KEPT_FAILURES => {
                 self.failures.push(FailedRecord { origin: origin.clone(), cause });

@@ -193,6 +193,7 @@ fn indent(json: &str) -> Vec<TokenLine> {
         let is_after_opening = matches!(previous, "{" | "[");
         let is_closing = matches!(token, "}" | "]");
         depth = (depth + usize::from(is_after_opening)).saturating_sub(usize::from(is_closing));
+        // An empty `{}` or `[]` stays on one line.
         if is_after_opening != is_closing || previous == "," {
             next_line(&mut line, depth);
         }

@@ -107,9 +107,11 @@ impl RecordFeed {
                 // The producer gets its records when it is dropped.
                 let mut reservation = None;
                 while let Some(input) = inputs.peek() {
+                    // Release the reserved records before waiting for their results.
                     if taken == MAX_PENDING || deliveries.is_full() {
                         reservation = None;
                     }
+                    // Once, wait for a first success, so that a large input stops early if the cluster rejects everything.
                     if taken == MAX_PENDING {
                         while deliveries.written.is_empty() && deliveries.wait_for_next().await {}
                     }
@@ -125,14 +127,15 @@ impl RecordFeed {
                         return Err(FeedError::OnlyRejections);
                     }
 
-                    let (progress, stop) = match self.send(input, &mut reservation, warn).await {
+                    // A record that ends the command is also added to `deliveries`, before its error is returned.
+                    let (progress, outcome) = match self.send(input, &mut reservation, warn).await {
                         Ok(progress) => (progress, Ok(())),
                         Err(error) => (Progress::Invalid, Err(error)),
                     };
                     if let Some(Input { origin, raw, .. }) = inputs.take() {
                         deliveries.add(origin, raw, progress);
                     }
-                    stop?;
+                    outcome?;
                     taken += 1;
                 }
             }
@@ -144,7 +147,8 @@ impl RecordFeed {
         })
     }
 
-    /// Moves the record out of `input` and passes it to the producer.
+    /// Moves the record out of `input`, encodes it, waits for the rate limit and adds it to `reservation`, which is renewed if
+    /// it is full. A record that is too large returns [`Progress::Failed`]; an error ends the command.
     async fn send(
         &mut self,
         input: &mut Input,
@@ -152,6 +156,7 @@ impl RecordFeed {
         warn: &mut (dyn FnMut(&Origin, FeedWarning) + Send),
     ) -> Result<Progress, FeedError> {
         let origin = &input.origin;
+        // `TooLong(0)` is only a placeholder for the record that is moved out.
         let mut record = match std::mem::replace(&mut input.record, Err(BadInput::TooLong(0))) {
             Ok(record) => record,
             Err(BadInput::TooLong(limit)) => return Ok(Progress::Failed(RecordFailure::InputTooLong(limit))),
@@ -176,6 +181,7 @@ impl RecordFeed {
 
         let size = RecordSize { topic: Arc::clone(&record.topic), bytes: record.size() };
         if let Some(limiter) = &mut self.limiter {
+            // Dropping the reservation passes its records to the producer, so that they do not wait too.
             *reservation = None;
             limiter.wait(size.bytes).await;
         }

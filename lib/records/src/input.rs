@@ -289,6 +289,7 @@ impl SourceReader {
         self.sender.blocking_send(event).is_ok()
     }
 
+    /// Splits a source into records and sends them in batches, until the source ends or the receiver is closed.
     fn read(&self, source: Source) -> io::Result<()> {
         let mut recipe = self.rules.recipe.clone();
         let file = source.name();
@@ -310,12 +311,14 @@ impl SourceReader {
         while !self.sender.is_closed() {
             let is_all = splitter.fill(&mut *reader)?;
             splitter.copy_names();
+            // Records that will not be produced are only counted and saved, so they need no parsing.
             if self.has_stopped_sending.load(Ordering::Relaxed)
                 && let Some(unparsed) = splitter.unparsed()
             {
                 self.send(unparsed);
             }
 
+            // Batches have similar sizes, so this usually avoids a reallocation.
             let mut batch = Vec::with_capacity(last_count + last_count / 8);
             batch.extend(std::iter::from_fn(|| splitter.next(is_all)));
             last_count = batch.len();
@@ -323,6 +326,7 @@ impl SourceReader {
                 self.send(InputEvent::Records(batch));
             }
 
+            // After a record whose end is unknown, no further one can be found. Reading continues only to save the rest.
             let has_unsplit_rest = splitter.is_lost() && !matches!(self.rules.cut, Cut::File);
             if has_unsplit_rest {
                 self.send(InputEvent::Unsplit(splitter.unsplit()));

@@ -359,6 +359,7 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<D
 }
 
 /// Parses a record from one line. `topic` takes precedence over the one in the line.
+/// Also returns the line's notes on the schemas of key and value.
 pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMarks), String> {
     let mut line: In =
         serde_json::from_slice(line).map_err(|error| match line.trim_ascii_start().first() {
@@ -383,8 +384,8 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMa
 
     let bytes = |data: DataIn| Bytes::from(data.0);
     let header = |header: HeaderIn| Header { key: bytes(header.key), value: header.value.map(bytes) };
-    let mark = |data: &mut Option<DataIn>| data.as_mut()?.1.take();
-    let marks = Fields { key: mark(&mut line.key), value: mark(&mut value) };
+    let take_mark = |data: &mut Option<DataIn>| data.as_mut()?.1.take();
+    let marks = Fields { key: take_mark(&mut line.key), value: take_mark(&mut value) };
     let record = NewRecord {
         topic,
         partition: line.partition.map(|id| PartitionId(id.0)),

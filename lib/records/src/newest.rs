@@ -61,10 +61,12 @@ pub async fn find<T>(
     let width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
     let mut searches: BTreeMap<TopicPartition, Search> =
         ranges.iter().map(|range| (range.topic_partition.clone(), Search::new(range, width))).collect();
+    // Even without records, the result has the end offsets from the lookup.
     if count == 0 {
         return Ok(found);
     }
 
+    // The top of the heap is the oldest record, which a newer one replaces.
     let mut newest: BinaryHeap<Reverse<Ranked<T>>> = BinaryHeap::new();
     loop {
         let windows: Vec<OffsetRange> = searches

@@ -293,7 +293,8 @@ impl RecordOutput {
         self.selection.partition_limit.is_some_and(|limit| count() >= limit)
     }
 
-    /// Appends the selected records of a batch. The cursor is also valid after an error.
+    /// Appends the selected records of a batch, and returns the reason for stopping. After a pause or the load of a schema,
+    /// the next call continues at the cursor. The cursor is also valid after an error.
     pub fn append_batch(&mut self, cursor: &mut BatchCursor<'_>) -> Result<BatchStop, OutputError> {
         if let Some(record) = cursor.delayed.take() {
             self.append_selected(&record, cursor.marks)?;
@@ -305,6 +306,7 @@ impl RecordOutput {
                 return Ok(BatchStop::End);
             }
             if self.text.len() >= BUFFER_BYTES {
+                // The caller writes the full buffer out during the pause.
                 return Ok(BatchStop::Pause(Duration::ZERO));
             }
 

@@ -249,6 +249,7 @@ impl Parser {
         Some(operator)
     }
 
+    /// Parses a constant, or a part of the record such as `offset`, `header("id")` or `value.user.name`.
     fn operand(&mut self) -> Result<Operand, SyntaxError> {
         let column = self.lexemes[self.at].0;
         let word = match self.take() {

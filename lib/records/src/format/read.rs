@@ -150,6 +150,7 @@ impl RecordReader {
     }
 }
 
+/// Converts a piece of a format to the step that reads it. Fails for tokens and modifiers that only work for printing.
 fn step(piece: Piece) -> Result<Step, String> {
     let (token, modifier) = match piece {
         Piece::Literal(bytes) => return Ok(Step::Literal(bytes)),
@@ -267,6 +268,8 @@ impl<'a> Cursor<'a> {
         Ok(taken)
     }
 
+    /// Reads the input of one step into `fields`. Lengths go into `sizes`, for a later step. A field without a length ends at
+    /// the literal in `next`.
     fn step(
         &mut self,
         step: &Step,
@@ -331,6 +334,7 @@ impl<'a> Cursor<'a> {
         self.take(bytes.len()).map(|_| ())
     }
 
+    /// Reads a binary, hexadecimal or decimal number.
     fn number(&mut self, form: NumberForm) -> Result<i64, Stop> {
         let wrong = |at: usize| Stop::Wrong(format!("expected a number at byte {at}"));
         match form {
@@ -339,6 +343,7 @@ impl<'a> Cursor<'a> {
                 if matches!(form, NumberForm::Little(_)) {
                     bytes.reverse();
                 }
+                // Binary numbers are unsigned, except for -1, which stands for null.
                 if bytes.iter().all(|byte| *byte == 0xff) {
                     return Ok(-1);
                 }
@@ -357,6 +362,7 @@ impl<'a> Cursor<'a> {
                 let end = match end {
                     Some(end) => end,
                     None if self.is_all => rest.len(),
+                    // More digits may follow in the next read.
                     None => return Err(Stop::Incomplete),
                 };
 

@@ -348,6 +348,7 @@ impl Unpack {
         }
     }
 
+    /// Appends the fields of `bytes`, one for each letter (see [`Unpack`]). Ends with a note if the length does not fit.
     fn write(&self, out: &mut Vec<u8>, bytes: &[u8]) {
         let mut rest = bytes;
         let mut is_little = false;
@@ -378,9 +379,10 @@ impl Unpack {
             match letter {
                 'x' | '$' => {}
                 'c' | '.' | 's' => safe(out, field),
-                _ => out.extend_from_slice(
-                    integer(field, is_little, letter.is_lowercase()).to_string().as_bytes(),
-                ),
+                _ => {
+                    let is_signed = letter.is_lowercase();
+                    out.extend_from_slice(integer(field, is_little, is_signed).to_string().as_bytes());
+                }
             }
         }
     }

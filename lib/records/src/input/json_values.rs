@@ -67,6 +67,7 @@ impl JsonValues {
     }
 
     /// Examines the remaining input. `line_length` returns the length of its first line, if that is complete.
+    /// `is_all` is true if no more input follows. A separator also advances the place within an array.
     pub fn next(
         &mut self,
         rest: &[u8],
@@ -77,6 +78,7 @@ impl JsonValues {
             return JsonPart::Line;
         }
 
+        // While the input consists of lines, a newline ends a record.
         let is_blank =
             |byte: &&u8| byte.is_ascii_whitespace() && (**byte != b'\n' || self.place != Place::Lines);
         let blanks = rest.iter().take_while(is_blank).count();

@@ -295,7 +295,8 @@ impl<'a> Splitter<'a> {
         }
     }
 
-    /// Splits off a record or a blank line, and returns its length in bytes.
+    /// Splits off a record or a blank line, and returns it with its length in bytes. A blank line has no record. Returns
+    /// `None` if the buffer has no complete one. `is_all` is true if no more input follows.
     fn cut(&mut self, is_all: bool) -> Option<(Option<Result<Parsed, String>>, usize)> {
         let rest = &self.buffer[self.start..];
         let mut copy = |bytes: &[u8]| {
@@ -321,6 +322,7 @@ impl<'a> Splitter<'a> {
                     }
                     None if is_all && !rest.is_empty() => (record(rest), rest.len()),
                     None => {
+                        // The end of the buffer may hold the start of a delimiter.
                         self.searched = self.buffer.len().saturating_sub(delimiter.len() - 1);
                         return None;
                     }
@@ -335,6 +337,7 @@ impl<'a> Splitter<'a> {
             }
             Cut::File => return None,
             Cut::Format(_) if rest.is_empty() => return None,
+            // Parsing a long, incomplete record again after each read would take quadratic time.
             Cut::Format(_) if !is_all && rest.len() < self.reparse_at && self.exceeded_limit().is_none() => {
                 return None;
             }
@@ -345,6 +348,7 @@ impl<'a> Splitter<'a> {
                 }
                 Ok(Found::Blank(taken)) => (None, taken),
                 Ok(Found::Record(fields, taken)) => (Some(self.recipe.of_fields(fields)), taken),
+                // After an invalid record, only a format of lines can find the next one.
                 Err(why) if format.reads_lines() => match find(rest, b"\n") {
                     Some(at) => (Some(Err(why)), at + 1),
                     None if is_all => (Some(Err(why)), rest.len()),

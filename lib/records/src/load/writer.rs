@@ -228,6 +228,8 @@ impl Run {
         if waits { Poll::Pending } else { Poll::Ready(Ok(())) }
     }
 
+    /// Adds the acknowledgements that have arrived to the measurement: totals, latency and the longest stall. Fails with the
+    /// first error among the results.
     fn poll_acknowledgements(
         &mut self,
         context: &mut Context<'_>,
@@ -254,6 +256,7 @@ impl Run {
             // Only the first record of a response can end a stall.
             let previous = std::mem::replace(&mut self.acknowledged_at[partition], now);
             if previous != now {
+                // Time before the record was due does not count as a stall.
                 let since = previous.max(sent.planned);
                 let stall = Stall {
                     partition,

@@ -224,6 +224,8 @@ impl RecordDecoder {
         &self.decoded
     }
 
+    /// Decodes a key or value with the schema that its frame names. Returns [`Outcome::Stored`] for data that seems to have
+    /// no schema. Without any source of schemas, it only notes that a value had a frame.
     fn with_registry(
         &mut self,
         record: &RecordRef<'_>,
@@ -249,10 +251,12 @@ impl RecordDecoder {
                 return Err("the schema id is in a header of Apicurio 2, which is not supported".to_owned());
             }
             Err(FrameError::Absent) if !expects_schema || is_text(data) => return Ok(Outcome::Stored),
+            // A small binary number starts with zeros, like a frame with the id 0.
             Err(FrameError::IdZero) if !expects_schema && data.len() <= 8 => return Ok(Outcome::Stored),
             Err(error) => error.to_string(),
         };
 
+        // Keys that are a 64-bit number or a UUID often start like a frame.
         let is_plain_key = field == RecordField::Key
             && BINARY_KEY_BYTES.contains(&data.len())
             && last_header(record, field.header()).is_none();

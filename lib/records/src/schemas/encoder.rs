@@ -172,7 +172,7 @@ impl RecordEncoder {
             .is_ok_and(|message| !named.may_be_array(&message, self.options.style))
     }
 
-    /// Replaces the JSON of key and value by encoded data.
+    /// Replaces the JSON of key and value by encoded data. The schema id goes before the data or into a header.
     pub async fn encode(&mut self, record: &mut NewRecord, marks: &FieldMarks) -> Result<(), EncodeError> {
         for (field, data) in [(RecordField::Key, &mut record.key), (RecordField::Value, &mut record.value)] {
             let Some(json) = data else { continue };
@@ -193,14 +193,17 @@ impl RecordEncoder {
                 _ => (rule.message.as_ref(), self.options.style),
             };
             let message = message(&named, field, name.map(String::as_str))?;
+
             // Readers prefer the header, so an old one must not remain.
-            let count = record.headers.len();
+            let header_count = record.headers.len();
             record.headers.retain(|header| header.key != field.header());
-            let usual = if record.headers.len() < count { IdPlace::Header } else { IdPlace::Prefix };
+            let had_id_header = record.headers.len() < header_count;
+            let default_place = if had_id_header { IdPlace::Header } else { IdPlace::Prefix };
+
             let invalid = |error| EncodeError::Data(field, error);
             let encoded = &mut self.scratch;
             encoded.clear();
-            match (self.options.place.unwrap_or(usual), named.id) {
+            match (self.options.place.unwrap_or(default_place), named.id) {
                 (IdPlace::Prefix, Some(id)) => {
                     named.schema.write_frame(id, &message, encoded).map_err(invalid)?
                 }
@@ -217,13 +220,17 @@ impl RecordEncoder {
                 }
                 _ => {}
             }
+
             match mark {
+                // The JSON was decoded with this very schema.
                 Some(FieldMark::Decoded { id, .. }) if *id == named.id => {
                     named.schema.encode_again(json, &message, style, encoded).map_err(invalid)?
                 }
                 Some(_) => named.schema.encode(json, &message, style, encoded).map_err(invalid)?,
                 None => encode_text(&named.schema, field, json, (&message, style), encoded)?,
             }
+
+            // Consecutive fields share one allocation.
             if self.copies.capacity() < encoded.len() {
                 self.copies = BytesMut::with_capacity(encoded.len().max(SHARED_BYTES));
             }
@@ -295,7 +302,7 @@ impl RecordEncoder {
         }
     }
 
-    /// Returns the schema that the command line selects for a field of a topic.
+    /// Returns the schema that the command line selects for a field of a topic. The result is cached for each topic.
     async fn selected(
         &mut self,
         topic: &Arc<str>,
@@ -313,6 +320,7 @@ impl RecordEncoder {
             SchemaChoice::OfTopic => {
                 let registry = registry.ok_or(EncodeError::NoRegistry(field))?;
                 match NamedSchema::of_subject(registry, &subject, Version::Latest).await {
+                    // Many topics have a schema only for their values.
                     Err(error) if field == RecordField::Key && error.is_not_found() => None,
                     found => Some(found?),
                 }

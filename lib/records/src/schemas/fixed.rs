@@ -132,6 +132,7 @@ impl FixedDecoder {
 
     /// Decodes data with or without a frame. Avro without one can start like a frame, so the form of the previous record is
     /// tried first.
+    /// Also notes the first id whose data may have been misread, for a warning.
     pub(super) fn decode(
         &mut self,
         topic: &str,

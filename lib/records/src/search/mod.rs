@@ -153,13 +153,13 @@ impl Search {
         request: SearchRequest,
         registry: ConfiguredRegistry,
     ) -> Result<Self, Error> {
-        let mut count = 0;
+        let mut partition_count = 0;
         for (_, topic) in client.describe_topics(&[&request.topic]).await? {
-            count = topic?.partitions.len();
+            partition_count = topic?.partitions.len();
         }
         let partitions: Vec<PartitionId> = match request.partition {
             Some(id) => vec![id],
-            None => (0..).take(count).map(PartitionId).collect(),
+            None => (0..).take(partition_count).map(PartitionId).collect(),
         };
         let direction = match request.start {
             SearchStart::Newest | SearchStart::Follow | SearchStart::Before(_) => Direction::Backward,
@@ -169,7 +169,7 @@ impl Search {
         let options = ConsumerOptions { isolation: request.isolation, ..ConsumerOptions::default() };
         let mut follower = Consumer::new(client, options.clone());
         if request.partition.is_none() {
-            follower.watch_partitions(request.topic.clone(), count);
+            follower.watch_partitions(request.topic.clone(), partition_count);
         }
 
         let registry = if request.is_raw { Ok(None) } else { registry };
@@ -248,6 +248,7 @@ impl Search {
             reason: reason.clone(),
         });
 
+        // An unusable registry is a problem only once a record has needed it.
         let unusable = if self.decoder.has_skipped_frames() { self.registry_error.as_deref() } else { None };
         let of_registry = self.decoder.outage().map(ToString::to_string).or(unusable.map(str::to_owned));
         let of_registry = of_registry.map(|reason| PartitionProblem {
