@@ -46,6 +46,7 @@ impl Registry {
             None => self.level(subject).await?,
         };
         if !level.is_transitive() {
+            // Only the latest version counts.
             versions.drain(..versions.len().saturating_sub(1));
         }
 

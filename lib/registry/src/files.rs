@@ -122,7 +122,7 @@ impl Loader<'_> {
         let format = self.format.unwrap_or_else(|| format_of(path, &text));
         let mut imports = self.known.to_vec();
         let mut files = vec![path.to_owned()];
-        // Each round adds an import, and the parser limits their number.
+        // The parser names one missing import at a time. Each round adds it, and the parser limits their number.
         loop {
             let name = match Schema::parse(format, &text, &imports) {
                 Ok(schema) => {
@@ -137,6 +137,7 @@ impl Loader<'_> {
             };
 
             let found = match format {
+                // The import was added in an earlier round, and did not help.
                 _ if imports.iter().any(|import| import.name == name) => None,
                 Format::Avro => self.find_type(&name, path)?,
                 Format::Protobuf | Format::Json => self.find_path(&name, &files),

@@ -39,6 +39,7 @@ impl Registry {
             let call = Call::get(format!("{path}{separator}offset={offset}"));
             let page: Vec<T> = match transport.call(call, action, limit).await {
                 Err(error) if error.is_unavailable() => return Err(error),
+                // The server rejects `offset`. Old releases of Apicurio have no pages, but cut a list at this length.
                 Err(_) => {
                     may_be_cut = offset == USUAL_LIMIT;
                     break;
@@ -46,11 +47,11 @@ impl Registry {
                 Ok(page) => page,
             };
 
-            let known = items.len();
+            let count_before = items.len();
             let length = page.len();
             items.extend(page);
             // A server without pages repeats its answer.
-            if items.len() == known {
+            if items.len() == count_before {
                 may_be_cut = length == USUAL_LIMIT;
                 break;
             }

@@ -125,7 +125,8 @@ impl Registration {
     }
 }
 
-/// Returns the imported files, each after those that it imports.
+/// Returns the imported files, each after those that it imports. Their subjects are in the context of the subject `parent`.
+/// `known` has further imports, which are not returned. Fails if an import is missing or the imports form a cycle.
 fn ordered_imports(local: &LocalSchema, known: &[Import], parent: &str) -> Result<Vec<SchemaPart>, Error> {
     let invalid = |message: String| Error::new(ErrorKind::Config, message);
     let is_defined = |name: &String| local.imports.iter().chain(known).any(|import| import.name == *name);

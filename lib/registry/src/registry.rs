@@ -73,6 +73,7 @@ impl Registry {
             return known;
         }
 
+        // Another task may have loaded the schema while this one waited for the lock.
         let _turn = self.0.loading.lock().await;
         if let Some(known) = cached() {
             return known;
