@@ -6,6 +6,7 @@ use crate::error::{DataError, shortened};
 use crate::limits::MAX_DECIMAL_DIGITS;
 
 /// Appends the number with exactly `scale` digits after the point. After an error, nothing is appended.
+/// `unscaled` is big-endian. A negative scale is written as an exponent.
 pub(crate) fn write(unscaled: &[u8], scale: i32, out: &mut Vec<u8>) -> Result<(), DataError> {
     let places = scale.unsigned_abs() as usize;
     // A byte holds about 2.4 digits.
@@ -15,7 +16,9 @@ pub(crate) fn write(unscaled: &[u8], scale: i32, out: &mut Vec<u8>) -> Result<()
 
     let mut buffer;
     let large;
+    // Most numbers fit into an `i128`, which needs no allocation.
     let digits = if unscaled.len() <= size_of::<i128>() {
+        // Starting with all bits set extends the sign of a negative number.
         let sign = if unscaled.first().is_some_and(|byte| *byte >= 0x80) { -1 } else { 0 };
         buffer = itoa::Buffer::new();
         buffer.format(unscaled.iter().fold(sign, |number: i128, byte| (number << 8) | i128::from(*byte)))

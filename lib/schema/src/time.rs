@@ -52,6 +52,8 @@ pub(crate) fn write_seconds(temporal: Temporal, seconds: i64, fraction: i64, out
     write_parts(temporal, seconds.div_euclid(SECONDS_PER_DAY), Some(time), out)
 }
 
+/// Appends a date, a time or both as a JSON string. `days` counts from 1970, and `time` has the seconds of the day and their
+/// fraction. Returns false and appends nothing if the value is out of range.
 fn write_parts(temporal: Temporal, days: i64, time: Option<(i64, i64)>, out: &mut Vec<u8>) -> bool {
     let has_date = !matches!(temporal, Temporal::Time(_));
     if !DAYS.contains(&days) || !has_date && days != 0 {
@@ -59,6 +61,7 @@ fn write_parts(temporal: Temporal, days: i64, time: Option<(i64, i64)>, out: &mu
     }
     let Ok(date) = EPOCH.checked_add(SignedDuration::from_hours(days * 24)) else { return false };
 
+    // Appends the character `before`, and the number padded with zeros to `width` digits.
     let mut part = |before: u8, number: i64, width: u32| {
         out.push(before);
         let start = out.len();
@@ -122,6 +125,7 @@ pub fn stored_time(text: &str) -> Option<i64> {
 }
 
 /// Parses a timestamp in the form that [`write`] gives it, several times faster than [`parse_seconds`].
+/// Returns the seconds since 1970 and the nanoseconds, or `None` for any other form.
 fn parse_usual(temporal: Temporal, text: &[u8]) -> Option<(i64, i32)> {
     let text = match temporal {
         Temporal::Timestamp(_) => text.strip_suffix(b"Z")?,
@@ -134,6 +138,7 @@ fn parse_usual(temporal: Temporal, text: &[u8]) -> Option<(i64, i32)> {
             .iter()
             .try_fold(0, |sum, digit| digit.is_ascii_digit().then(|| sum * 10 + i32::from(digit - b'0')))
     };
+    // `2025-01-31T12:30:00` has 19 bytes.
     let (start, fraction) = text.split_first_chunk::<19>()?;
     let nanos = match fraction {
         [] => 0,
@@ -143,6 +148,7 @@ fn parse_usual(temporal: Temporal, text: &[u8]) -> Option<(i64, i32)> {
         _ => return None,
     };
 
+    // Reads two digits at a position, which must follow the character `before`.
     let part = |before: u8, at: usize, most: i32| {
         number(&start[at..at + 2]).filter(|part| start[at - 1] == before && *part <= most)
     };
@@ -150,6 +156,7 @@ fn parse_usual(temporal: Temporal, text: &[u8]) -> Option<(i64, i32)> {
     let month = part(b'-', 5, 12)?;
     let day = part(b'-', 8, 31)?;
     let seconds = (part(b'T', 11, 23)? * 60 + part(b':', 14, 59)?) * 60 + part(b':', 17, 59)?;
+    // This rejects days that the month does not have.
     Date::new(year as i16, month as i8, day as i8).ok()?;
 
     // In years that start in March, the leap day is the last one, and five months have 153 days.

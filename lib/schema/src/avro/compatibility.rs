@@ -73,6 +73,7 @@ enum Fault<'a> {
     Ambiguous(&'a Field),
 }
 
+/// Returns the conditions that must all hold for `reader` to read the data of `writer`. `pair` has the ids of both types.
 fn conditions<'a>(pair: Pair, reader: &'a Type, writer: &'a Type) -> Vec<Condition<'a>> {
     let part = |step, reader: &TypeId, writer: &TypeId| {
         Condition::Part(step, Pair { reader: *reader, writer: *writer })
@@ -95,6 +96,7 @@ fn conditions<'a>(pair: Pair, reader: &'a Type, writer: &'a Type) -> Vec<Conditi
         {
             vec![Condition::Broken(Fault::Symbols { reader, writer })]
         }
+        // These are the promotions that Avro's specification allows.
         (Type::Long(_), Type::Int(_))
         | (Type::Float, Type::Int(_) | Type::Long(_))
         | (Type::Double, Type::Int(_) | Type::Long(_) | Type::Float)
@@ -153,11 +155,13 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    fn is_readable(&mut self, pair: Pair, chain: usize) -> bool {
+    /// Returns true if the reader's type can read all data of the writer's, and caches the verdict. Sets `fatal` if the
+    /// comparison must be given up.
+    fn is_readable(&mut self, pair: Pair, depth: usize) -> bool {
         if let Some(verdict) = self.verdicts.get(&pair) {
             return *verdict;
         }
-        if chain > MAX_CHAIN || self.members > MAX_MEMBERS || self.verdicts.len() > MAX_COMPARISONS {
+        if depth > MAX_CHAIN || self.members > MAX_MEMBERS || self.verdicts.len() > MAX_COMPARISONS {
             self.fatal.get_or_insert_with(|| "the schemas are too complex to compare".to_owned());
             return false;
         }
@@ -166,14 +170,16 @@ impl Comparison<'_> {
         let writer = &self.writer[pair.writer];
         self.members += member_count(reader) + member_count(writer);
 
+        // A pair counts as compatible while it is examined, which ends the recursion of recursive types.
         self.verdicts.insert(pair, true);
         let mut verdict = true;
+        // Continue after a failure: `explain` needs the verdicts of all parts.
         for condition in conditions(pair, reader, writer) {
             verdict &= match condition {
-                Condition::Part(_, part) => self.is_readable(part, chain + 1),
+                Condition::Part(_, part) => self.is_readable(part, depth + 1),
                 Condition::AnyBranch(branches) => branches
                     .iter()
-                    .any(|branch| self.is_readable(Pair { reader: branch.type_id, ..pair }, chain + 1)),
+                    .any(|branch| self.is_readable(Pair { reader: branch.type_id, ..pair }, depth + 1)),
                 // Java gives up here, even if another branch of a union could read the data.
                 Condition::Broken(fault @ Fault::Ambiguous(_)) => {
                     self.fatal.get_or_insert_with(|| reason(&fault, reader, writer));

@@ -104,6 +104,7 @@ struct Decoder<'a> {
 }
 
 impl Decoder<'_> {
+    /// Reads one value of a type from the remaining data, and appends its JSON.
     fn value(&mut self, id: TypeId, depth: usize) -> Result<(), DataError> {
         let rest = &mut self.rest;
         match &self.types[id] {
@@ -225,6 +226,7 @@ impl Decoder<'_> {
                 item(self, index)?;
                 index += 1;
 
+                // Items such as null take no bytes, so the length of the data does not limit their number.
                 self.empty_items += usize::from(self.rest.len() == before);
                 if self.empty_items > MAX_EMPTY_ITEMS {
                     return Err(DataError::new(format!(

@@ -156,6 +156,7 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
+    /// Returns the JSON of any type in the selected form. `enclosing` is the namespace in which its names are resolved.
     fn schema(&mut self, json: &Value, enclosing: &str, depth: usize) -> Result<Value, SchemaError> {
         if depth > MAX_DEPTH {
             return invalid(format!("the schema has more than {MAX_DEPTH} levels of nesting"));
@@ -196,6 +197,7 @@ impl Writer<'_> {
         }
 
         self.attributes(json, &TYPE_KEYS, &mut out);
+        // A primitive type without attributes is written as its name.
         Ok(if out.len() == 1 { keyword.into() } else { out.into() })
     }
 
@@ -224,10 +226,12 @@ impl Writer<'_> {
         let namespace = namespace_of(name);
         let is_complete = self.form == Form::Complete;
 
+        // Only the complete form defines imported types. The others name them, and note the import.
         let import = if is_complete { None } else { definition.import };
         self.used_imports.extend(import);
         let absolute = || Value::from(if namespace.is_empty() { format!(".{name}") } else { name.clone() });
-        if import.is_some() || !self.defined.insert(name) {
+        let is_defined_elsewhere = import.is_some() || !self.defined.insert(name);
+        if is_defined_elsewhere {
             return Ok(if is_complete { absolute() } else { relative(name, enclosing).into() });
         }
 

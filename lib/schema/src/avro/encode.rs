@@ -153,6 +153,7 @@ impl Encoder<'_> {
         }
     }
 
+    /// Writes a value of a type that contains no other type.
     fn scalar(&mut self, scalar: &Type, json: Json<'_>) -> Result<(), DataError> {
         match scalar {
             Type::Boolean => {
@@ -171,6 +172,7 @@ impl Encoder<'_> {
             Type::Fixed(fixed) => self.fixed(fixed, json)?,
             Type::String { is_uuid } => {
                 if *is_uuid && self.spelling == Spelling::Readable && self.origin == Origin::New {
+                    // This only validates the text, which is written as it is.
                     uuid(json)?;
                 }
                 write_bytes(json.string("a string")?.as_bytes(), self.out);
@@ -265,6 +267,7 @@ impl Encoder<'_> {
         })
     }
 
+    /// Writes the fields of a record in the order of the schema, with the defaults of the missing ones.
     fn record(&mut self, record: &Record, json: Json<'_>, depth: usize) -> Result<(), DataError> {
         // Only records with many fields need an allocation.
         let mut few = [None; 16];
@@ -281,16 +284,19 @@ impl Encoder<'_> {
         }
         for member in members {
             let (key, value) = member?;
-            let error = match record.positions.get(&*key) {
-                Some(position) if values[*position].replace(value).is_none() => continue,
-                None if self.spelling == Spelling::Default => continue,
-                Some(_) => return Err(DataError::set_twice(&key)),
+            match record.positions.get(&*key) {
+                Some(position) => {
+                    if values[*position].replace(value).is_some() {
+                        return Err(DataError::set_twice(&key));
+                    }
+                }
+                // A default in the schema may have members that the record lacks.
+                None if self.spelling == Spelling::Default => {}
                 None => {
                     let names: Vec<String> = record.fields.iter().map(|field| field.name.clone()).collect();
-                    DataError::unknown_field(&record.name.full, &key, &names)
+                    return Err(DataError::unknown_field(&record.name.full, &key, &names).in_field(&key));
                 }
-            };
-            return Err(error.in_field(&key));
+            }
         }
 
         for (field, value) in record.fields.iter().zip(values) {
@@ -360,6 +366,8 @@ impl Encoder<'_> {
         self.value(branches[position].type_id, json, depth).inspect_err(|_| self.out.truncate(start))
     }
 
+    /// Writes a value as the first branch that takes it. The value may be plain, or wrapped in an object that names its
+    /// branch. Fails if a plain object fits several records.
     fn union(&mut self, branches: &[Branch], json: Json<'_>, depth: usize) -> Result<(), DataError> {
         self.spend(branches.len())?;
         let types = self.types;
@@ -374,6 +382,7 @@ impl Encoder<'_> {
             return self.branch(branches, (position, json), depth);
         }
 
+        // The part of a wrapped value is shorter than the whole.
         let is_plain = |part: Json<'_>| part.0.len() == json.0.len();
         let is_plain_record = |(position, part): (usize, Json<'_>)| {
             is_plain(part) && matches!(member(position), Type::Record(_))
@@ -401,6 +410,7 @@ impl Encoder<'_> {
             return Ok(());
         }
 
+        // No branch fits. If the value names a branch, the error of that one is the most useful.
         let wrapped = errors.iter().position(|((_, part), _)| !is_plain(*part));
         let labels = shortened(
             &Vec::from_iter((0..branches.len()).map(|position| member(position).label())).join(", "),

@@ -222,6 +222,7 @@ impl<'a> Subschema<'a> {
 
     /// Returns true if both schemas and all that they refer to are equal, except for [`NOTES`]. `values` counts the work.
     pub(super) fn is_same_as(&self, other: &Subschema<'a>, values: &mut usize) -> bool {
+        // The flag is true within `const` and `enum`, whose content is data: no key is a note there.
         let mut open = VecDeque::from([(self.clone(), other.clone(), false)]);
         let mut seen = BTreeSet::new();
         while let Some((one, other, is_data)) = open.pop_back() {

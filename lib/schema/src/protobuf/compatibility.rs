@@ -119,6 +119,7 @@ impl Comparison<'_> {
         is_same
     }
 
+    /// Reports fields that a oneof of the reader has lost, and fields that it combines although the writer can set both.
     fn oneofs(&mut self, reader: &MessageDescriptor, writer: &MessageDescriptor) {
         for oneof in reader.oneofs().filter(|oneof| !oneof.is_synthetic()) {
             // A oneof that has another name is still the same one if it has a member in common.
@@ -142,9 +143,10 @@ impl Comparison<'_> {
             let members: Vec<_> =
                 oneof.fields().filter_map(|field| writer.get_field(field.number())).collect();
             let Some((first, others)) = members.split_first() else { continue };
-            let former = first.containing_oneof();
+            // The writer sets at most one of these fields only if it has them all in one oneof.
+            let first_oneof = first.containing_oneof();
             if let Some(other) =
-                others.iter().find(|other| former.is_none() || other.containing_oneof() != former)
+                others.iter().find(|other| first_oneof.is_none() || other.containing_oneof() != first_oneof)
             {
                 let first = first.name();
                 let other = other.name();

@@ -62,11 +62,14 @@ fn find(file: &FileDescriptor, name: &str) -> Option<MessageDescriptor> {
     file.messages().find(has_name).or_else(|| file.parent_pool().get_message_by_name(name)).or_else(nested)
 }
 
+/// Returns the message that the indexes at the start of `bytes` name, and the bytes after them. `data` is the encoded
+/// message if it does not follow the indexes. It decides between two readings of a path.
 fn read_indexes<'a>(
     file: &FileDescriptor,
     bytes: &'a [u8],
     data: Option<&[u8]>,
 ) -> Result<(MessageDescriptor, &'a [u8]), DataError> {
+    // The length 0 is short for the path `[0]`.
     if let ([0, rest @ ..], Some(first)) = (bytes, file.messages().next()) {
         return Ok((first, rest));
     }

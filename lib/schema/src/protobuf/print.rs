@@ -91,12 +91,14 @@ impl Printer {
         messages.chain(enums.iter().map(|enumeration| self.enumeration(enumeration))).collect()
     }
 
+    /// Returns the text of a message or group: `head`, and its body in braces.
     fn message(&self, head: &str, message: &MessageDescriptor) -> String {
         let oneofs = message.oneofs().filter(|oneof| !oneof.is_synthetic());
         let oneofs = self.arranged(oneofs, |oneof| oneof.fields().map(|field| field.number()).min());
         let plain = message
             .fields()
             .filter(|field| field.containing_oneof().is_none_or(|oneof| oneof.is_synthetic()));
+        // The types of map entries and groups are printed with their fields.
         let is_inline = |nested: &MessageDescriptor| {
             let is_group =
                 |field: FieldDescriptor| field.is_group() && field.kind().as_message() == Some(nested);

@@ -30,6 +30,7 @@ pub(super) struct Rewritten {
     pub edition: Option<String>,
 }
 
+/// Rewrites a file statement by statement: editions become proto2, and options are passed to [`Rewriter::option`].
 pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
     let tokens = tokens::split(source);
     let mut rewriter = Rewriter { source, copied: 0, text_options, result: Rewritten::default() };
@@ -40,6 +41,7 @@ pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
     let mut rest = &tokens[..];
     while let Some((token, after)) = rest.split_first() {
         let is_first = keyword.is_none();
+        // A leading `export` or `local` is removed, so the statement starts with the next token.
         if is_first && rewriter.start_statement(rest, blocks.last().copied()) {
             rest = after;
             continue;
@@ -65,6 +67,7 @@ pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
         }
     }
 
+    // An empty replacement at the end copies the rest of the source.
     rewriter.replace(source.len()..source.len(), "");
     rewriter.result
 }
@@ -103,13 +106,16 @@ impl Rewriter<'_> {
     }
 
     /// Turns a statement of an edition into proto2. Returns true if the statement starts only with the next token.
+    /// `block` is the first word of the enclosing block.
     fn start_statement(&mut self, tokens: &[Token<'_>], block: Option<&str>) -> bool {
         let first = tokens[0];
         let word = |index: usize| tokens.get(index).map_or("", |token| token.text);
+        // An earlier replacement has already covered this token.
         if first.start < self.copied {
             return false;
         }
 
+        // The third token is a name or a value, which does not tell the kind of statement.
         match [word(0), word(1), word(3)] {
             ["edition", "=", ";"] if block.is_none() && tokens[2].is_string() => {
                 self.result.edition = Some(word(2).trim_matches(['"', '\'']).to_owned());
@@ -127,6 +133,7 @@ impl Rewriter<'_> {
                     self.replace(name.start..name.end(), &format!("\"{}\"", name.text));
                 }
             }
+            // In proto2, every field except a map needs a label.
             ["map", "<", _] => {}
             [word, ..]
                 if matches!(block, Some("message" | "extend"))

@@ -145,6 +145,7 @@ pub(super) fn literal(kind: &Kind, value: &Value) -> String {
 /// Returns a message in the text format. Unlike the library, it sorts maps, so equal schemas get equal texts.
 fn aggregate(message: &DynamicMessage) -> String {
     let mut parts = Vec::new();
+    // Taking the fields out of the copy leaves its extensions, which the library prints below.
     let mut extensions = message.clone();
     for (field, value) in extensions.take_fields() {
         let kind = field.kind();

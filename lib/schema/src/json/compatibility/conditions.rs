@@ -19,7 +19,8 @@ pub(super) struct Branch<'a> {
 const BRANCHES_PER_COMPARISON: usize = 100;
 
 impl<'a> Comparison<'a> {
-    /// Looks for a branch of the reader for each type of the writer.
+    /// Looks for a branch of the reader's `anyOf` or `oneOf` (`keyword`) for each type of the writer. If none accepts the type,
+    /// returns the incompatibilities of the branch that has the fewest.
     pub(super) fn choice(
         &mut self,
         reader: &Subschema<'a>,
@@ -39,12 +40,12 @@ impl<'a> Comparison<'a> {
         for types in writer.types.split() {
             let writer = Writer { types, ..writer.clone() };
             let values = writer.values();
-            if !self.spend(branches.len() / BRANCHES_PER_COMPARISON)
-                || values.as_ref().is_some_and(Vec::is_empty)
-            {
+            let has_no_values = values.as_ref().is_some_and(Vec::is_empty);
+            if !self.spend(branches.len() / BRANCHES_PER_COMPARISON) || has_no_values {
                 continue;
             }
 
+            // Types and listed values rule out branches without a full comparison.
             let may_match = |branch: &&Branch<'a>| match (branch.listed, &values) {
                 _ if branch.values.types.common(types).is_empty() => false,
                 (Some(listed), Some(values)) => values.iter().any(|value| is_listed(listed, value)),
@@ -71,6 +72,7 @@ impl<'a> Comparison<'a> {
                 (None, None) => {
                     because(format!("the writer allows {types}, but no branch of the reader does"))
                 }
+                // `oneOf` also rejects a value that matches a second branch.
                 (Some((position, reasons)), _) if reasons.is_empty() && keyword == "oneOf" => {
                     self.only_branch(&possible, position, &writer)
                 }

@@ -35,6 +35,7 @@ pub(super) fn compare(reader: &Subschema<'_>, values: &Writer<'_>, is_exact: boo
     let mut found = Vec::new();
     let mut report =
         |path: &str, reason: String| found.push(Incompatibility { path: path.to_owned(), reason });
+    // Reports a keyword of the reader, unless `is_guaranteed` holds for a part of the writer and the reader's value.
     let mut demand = |keyword: &str, is_guaranteed: &dyn Fn(&Subschema<'_>, &Value) -> bool| {
         if let Some(wanted) =
             reader.get(keyword).filter(|wanted| !writer.iter().any(|part| is_guaranteed(part, wanted)))
@@ -46,9 +47,11 @@ pub(super) fn compare(reader: &Subschema<'_>, values: &Writer<'_>, is_exact: boo
     };
 
     for (_, keyword, exclusive, sign) in LIMITS.into_iter().filter(|(kind, ..)| types.overlaps(kind)) {
+        // A tighter limit compares as smaller, also if it is a lower limit: `sign` negates those.
         let limit = |schema: &Subschema<'_>| limit(schema, keyword, exclusive, sign);
-        // Lengths and counts are never below 0.
-        if exclusive.is_some() || sign > 0.0 || limit(reader).0 < 0.0 {
+        let is_minimum_count = exclusive.is_none() && sign < 0.0;
+        // Lengths and counts are never below 0, so only a minimum above 0 demands anything.
+        if !is_minimum_count || limit(reader).0 < 0.0 {
             let (_, _, is_inclusive) = limit(reader);
             let stated = if is_inclusive { keyword } else { exclusive.unwrap_or(keyword) };
             demand(stated, &|part, _| limit(part) <= limit(reader));
@@ -125,6 +128,8 @@ fn unknown_value(reader: &Subschema<'_>, writer: &Writer<'_>) -> Option<String> 
     Some(format!("the writer allows {}, which the reader does not list", quoted(value)))
 }
 
+/// Reports the properties that the reader requires, always or together with another one, and that the writer may omit.
+/// Unless `is_exact` is set, an always required property may be missing if it has a default.
 fn required_names(
     reader: &Subschema<'_>,
     writer: &[Subschema<'_>],

@@ -100,6 +100,8 @@ impl<'a> Comparison<'a> {
         !self.has_given_up
     }
 
+    /// Returns the reasons why the reader, whose parts all apply, may reject a value of the writer. The result is cached. It is
+    /// also empty if the comparison has used up its budget, which sets `has_given_up`.
     fn accepts(&mut self, reader: &[Subschema<'a>], writer: &Writer<'a>) -> Found {
         if !self.spend(reader.len() + writer.parts.len()) || reader.is_empty() || writer.types.is_empty() {
             return Vec::new();
@@ -114,8 +116,9 @@ impl<'a> Comparison<'a> {
             return found.clone();
         }
 
+        // A comparison in progress counts as compatible, which ends the recursion of recursive schemas.
         self.known.insert(key.clone(), Vec::new());
-        let earlier = self.compatible.len();
+        let compatible_before = self.compatible.len();
         let changed: Vec<_> =
             reader.iter().filter(|part| !self.is_unchanged(part, writer)).cloned().collect();
         self.depth += 1;
@@ -137,7 +140,8 @@ impl<'a> Comparison<'a> {
         if found.is_empty() {
             self.compatible.push(key);
         } else {
-            for assumed in self.compatible.drain(earlier..) {
+            // The compatible results since then may rest on the assumption above, which was wrong.
+            for assumed in self.compatible.drain(compatible_before..) {
                 self.known.remove(&assumed);
             }
             self.known.insert(key, found.clone());
@@ -192,6 +196,7 @@ impl<'a> Comparison<'a> {
         found
     }
 
+    /// Compares the properties of objects: named ones, patterns, additional ones, and schemas that depend on a property.
     fn properties(&mut self, reader: &Subschema<'a>, writer: &Writer<'a>) -> Found {
         let mut schemas = writer.gather(|part| part.evaluators(Side::Writer));
         schemas.extend(reader.evaluators(Side::Reader));
@@ -215,14 +220,15 @@ impl<'a> Comparison<'a> {
             ));
         }
 
-        let ours = reader.member(Member::Other, Side::Reader);
-        let theirs = writer.member(Member::Other);
-        if ours.iter().any(Subschema::is_false) && !theirs.iter().any(Subschema::is_false) {
+        let of_reader = reader.member(Member::Other, Side::Reader);
+        let of_writer = writer.member(Member::Other);
+        if of_reader.iter().any(Subschema::is_false) && !of_writer.iter().any(Subschema::is_false) {
             found.extend(because("the writer allows additional properties, but the reader does not"));
         } else {
-            found.extend(within("*", self.check(ours, theirs)));
+            found.extend(within("*", self.check(of_reader, of_writer)));
         }
 
+        // An array lists required names instead of a schema. `keywords::compare` checks those.
         for keyword in ["dependencies", "dependentSchemas"] {
             for (name, value) in reader.entries(keyword).filter(|(_, value)| !value.is_array()) {
                 let mut theirs = writer.clone().and(writer.gather(|part| part.entry(keyword, name)));

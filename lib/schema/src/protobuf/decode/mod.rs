@@ -189,12 +189,14 @@ impl<'d> Decoder<'_, 'd> {
         Ok(())
     }
 
-    /// Writes the members of the object of a message.
+    /// Writes the members of the object of a message. `span` is the range of the stack that lists its fields, in their order.
     fn fields(&mut self, message: &MessageLayout, mut span: Span) -> Result<(), DataError> {
+        // Index into `names` and `keys`: the readable spelling comes first, then the standard one.
         let style = usize::from(!self.is_readable);
         let mut unknown = Vec::new();
         for (position, field) in message.fields.iter().enumerate() {
             let found = self.take(&mut span, position);
+            // An absent field is left out if it tracks its presence, or if it is an extension, whose name is in brackets.
             if found.is_empty()
                 && (field.shape == Shape::Single(Presence::Explicit) || field.names[0].starts_with('['))
             {
@@ -225,6 +227,7 @@ impl<'d> Decoder<'_, 'd> {
             .map_err(|error| error.in_field(&field.names[style]))?;
         }
 
+        // The rest of the span has the fields that the schema does not describe.
         self.stack[span].iter().for_each(|found| unknown.extend_from_slice(found.value.bytes));
         self.unknown(&unknown);
         Ok(())
@@ -320,9 +323,11 @@ impl<'d> Decoder<'_, 'd> {
         Ok(())
     }
 
+    /// Writes a single value as JSON. Numbers come from `bits`, all other types from `bytes`.
     fn scalar(&mut self, value_type: ValueType, WireValue { bits, bytes }: WireValue<'_>) {
         match value_type {
             ValueType::Integer(kind) => {
+                // Protobuf's standard JSON has 64-bit integers in quotes.
                 let quote: &[u8] = if kind.is_wide && !self.is_readable { b"\"" } else { b"" };
                 self.out.extend_from_slice(quote);
                 match i64::try_from(integer(kind, bits)) {
@@ -343,6 +348,7 @@ impl<'d> Decoder<'_, 'd> {
                 }
             }
             ValueType::String => {
+                // Text that is not UTF-8 is kept as an object with its Base64.
                 if write_string(bytes, self.out).is_err() {
                     self.out.push(b'{');
                     self.key(BASE64);

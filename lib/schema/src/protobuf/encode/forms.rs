@@ -55,6 +55,7 @@ impl<'j> Encoder<'_, 'j> {
         };
 
         match message.form {
+            // These take any JSON, so an object stands for their fields only if it names the message as its type.
             Form::Value | Form::Struct | Form::ListValue if json_type(json) == Some(&message.name) => {
                 return Ok(false);
             }
@@ -66,6 +67,7 @@ impl<'j> Encoder<'_, 'j> {
             Form::Any => self.nested(|this| this.any(json))?,
             Form::Decimal if is_object => return self.decimal_object(json),
             Form::Fields => return Ok(false),
+            // The remaining forms are never objects, so an object has the fields of the message.
             _ if is_object => return Ok(false),
             Form::Decimal => self.decimal(json, None)?,
             Form::VariableDecimal => {
@@ -149,12 +151,14 @@ impl<'j> Encoder<'_, 'j> {
         }
     }
 
+    /// Writes a `google.protobuf.Any`: the type URL as field 1, and the encoded message as field 2. Beside the URL, the object
+    /// has the fields of that message, its own form under `value`, or its bytes under [`UNKNOWN`].
     fn any(&mut self, json: Json<'j>) -> Result<(), DataError> {
         json.check_keys()?;
-        let count = json.members()?.count();
+        let key_count = json.members()?.count();
         let url = match json.member(TYPE) {
             Some(url) => url.string("a type URL").map_err(|error| error.in_field(TYPE))?,
-            None if count == 0 => return Ok(()),
+            None if key_count == 0 => return Ok(()),
             None => return Err(DataError::new("it is required").in_field(TYPE)),
         };
         if !url.is_empty() {
@@ -163,13 +167,13 @@ impl<'j> Encoder<'_, 'j> {
 
         let start = self.out.len();
         self.sized(2, |this| match (this.layouts.of_url(&url), json.member(UNKNOWN)) {
-            (_, Some(data)) if count == 2 => {
+            (_, Some(data)) if key_count == 2 => {
                 base64(data).map(|data| this.out.extend(data)).map_err(|error| error.in_field(UNKNOWN))
             }
             (Some(inner), _) if inner.form.is_inlined_in_any() => this.fields(inner, json, true),
-            (_, None) if count == 1 => Ok(()),
+            (_, None) if key_count == 1 => Ok(()),
             (Some(inner), _) => match json.member("value") {
-                Some(value) if count == 2 => {
+                Some(value) if key_count == 2 => {
                     this.message(inner, value).map_err(|error| error.in_field("value"))
                 }
                 _ => Err(DataError::new(format!(

@@ -129,6 +129,7 @@ impl<'j> Encoder<'_, 'j> {
     }
 
     /// Lists the members of an object on the stack, in the order of their fields. `has_type` allows the key [`TYPE`].
+    /// Returns the other members as annotations. Fails if a field is set twice.
     fn list_members(
         &mut self,
         message: &MessageLayout,
@@ -190,13 +191,16 @@ impl<'j> Encoder<'_, 'j> {
         }
     }
 
+    /// Writes the members of an object as the fields of a message, and then its unknown fields. Checks required fields and
+    /// oneofs. `has_type` allows the key [`TYPE`].
     fn fields(&mut self, message: &MessageLayout, json: Json<'j>, has_type: bool) -> Result<(), DataError> {
         let start = self.stack.len();
         let annotations = self.list_members(message, json, has_type)?;
         let end = self.stack.len();
 
+        // The members on the stack have the order of the fields, so `index` only moves forward.
         let mut index = start;
-        let mut chosen: Vec<Option<&str>> = vec![None; message.oneofs.len()];
+        let mut set_in_oneof: Vec<Option<&str>> = vec![None; message.oneofs.len()];
         for (position, field) in message.fields.iter().enumerate() {
             let given = self.stack[index..end]
                 .first()
@@ -211,11 +215,12 @@ impl<'j> Encoder<'_, 'j> {
                 field.shape != Shape::Single(Presence::Required)
                     || given.is_some() && self.origin == Origin::Decoded
             };
-            let other = value
+            // Note this field as the one that is set in its oneof. An earlier one is a conflict.
+            let conflict = value
                 .and(field.oneof)
-                .and_then(|oneof| Some((oneof, chosen[oneof].replace(&field.names[0])?)));
+                .and_then(|oneof| Some((oneof, set_in_oneof[oneof].replace(&field.names[0])?)));
 
-            match (value, precision, other) {
+            match (value, precision, conflict) {
                 (None, None, _) if may_lack() => Ok(()),
                 (None, ..) => Err(DataError::new("it is required")),
                 (.., Some((oneof, other))) => Err(DataError::new(format!(
@@ -283,12 +288,14 @@ impl<'j> Encoder<'_, 'j> {
         }
     }
 
+    /// Writes each member of an object as an entry of the map field `number`. Fails if two keys are equal.
     fn map(&mut self, number: u32, entry: &MessageLayout, json: Json<'j>) -> Result<(), DataError> {
         let key_field = &entry.fields[0];
         let value_field = &entry.fields[1];
         let mut keys = Vec::new();
         for member in json.members()? {
             let (key, value) = member?;
+            // `None` marks an invalid key. A string key has no bits.
             let bits = match key_field.value_type {
                 ValueType::Integer(integer) => integer_bits(integer, &key),
                 ValueType::Bool => key.parse::<bool>().ok().map(u64::from),
@@ -312,6 +319,7 @@ impl<'j> Encoder<'_, 'j> {
             keys.push((bits, key));
         }
 
+        // Numbers are compared by their bits, because different texts can spell the same one.
         keys.sort_unstable();
         let is_text = key_field.value_type == ValueType::String;
         let twice =
@@ -331,6 +339,7 @@ impl<'j> Encoder<'_, 'j> {
 
         match field.value_type {
             ValueType::String => match json.member(BASE64) {
+                // Decoding writes text that is not UTF-8 in this form.
                 Some(bytes) if json.members()?.count() == 1 => write_sized(&base64(bytes)?),
                 _ => write_sized(json.string("a string")?.as_bytes()),
             },
