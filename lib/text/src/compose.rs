@@ -76,6 +76,8 @@ impl ComposeFile {
         self.path.parent().unwrap_or(Path::new("")).join(name)
     }
 
+    /// Returns the image and variables of a service, on top of those of the service that it extends. `outer` has the values
+    /// for `${NAME}` references. `levels` is the number of further `extends` that may be followed.
     fn service(&self, name: &str, outer: &Variables, levels: usize) -> Result<ServiceVariables, ReadError> {
         let malformed = |why: String| ReadError::at(&self.path)(io::Error::other(why));
         let service =

@@ -77,6 +77,7 @@ pub(crate) fn interpolate(text: &str, look_up: &dyn Fn(&str) -> Option<String>) 
     interpolate_nested(text, look_up, MAX_NESTING)
 }
 
+/// Replaces references like [`interpolate`]. Defaults can contain references too, up to a depth of `levels`.
 fn interpolate_nested(text: &str, look_up: &dyn Fn(&str) -> Option<String>, levels: usize) -> String {
     if levels == 0 {
         return text.to_owned();
@@ -93,6 +94,7 @@ fn interpolate_nested(text: &str, look_up: &dyn Fn(&str) -> Option<String>, leve
             Some(end) => (&after[1..end], &after[end + 1..]),
             None => after.split_at(name_length(after)),
         };
+        // `$$` stands for `$`, and a `$` without a name stays.
         if reference.is_empty() {
             out.push('$');
             rest = after.strip_prefix('$').unwrap_or(after);
@@ -103,7 +105,9 @@ fn interpolate_nested(text: &str, look_up: &dyn Fn(&str) -> Option<String>, leve
         // With a colon, an empty value counts as not set.
         let value = look_up(name).filter(|value| !value.is_empty() || !modifier.starts_with(':'));
         let nested = |text: &str| interpolate_nested(text, look_up, levels - 1);
-        out.push_str(&match (modifier.strip_prefix(':').unwrap_or(modifier).split_at_checked(1), value) {
+        // `+` replaces a value that is set, `-` gives a default, and `?` marks a required variable.
+        let operator_and_text = modifier.strip_prefix(':').unwrap_or(modifier).split_at_checked(1);
+        out.push_str(&match (operator_and_text, value) {
             (Some(("+", other)), value) => value.map(|_| nested(other)).unwrap_or_default(),
             (None | Some(("-" | "?", _)), Some(value)) => value,
             (Some(("-", default)), None) => nested(default),
