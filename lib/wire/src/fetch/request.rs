@@ -124,6 +124,7 @@ impl FetchRequest {
         let reader = &mut reader;
 
         let mut request = Self::default();
+        // Since version 15, the replica is in tagged field 1 (KIP-903).
         if version < 15 {
             request.replica = NodeId::from_wire(reader.i32()?).map(|id| FetchReplica { id, epoch: None });
         }
@@ -164,6 +165,7 @@ impl FetchRequest {
         let writer = &mut builder.head;
         header.encode(writer);
 
+        // Since version 15, the replica is in a tagged field (KIP-903).
         if version < 15 {
             writer.i32(NodeId::to_wire(self.replica.map(|replica| replica.id)));
         }

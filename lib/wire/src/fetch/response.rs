@@ -224,6 +224,7 @@ impl<P: Piece> FetchPartitionResponse<P> {
 }
 
 impl FetchPartitionResponse {
+    /// Decodes one partition of a response. Its records share the memory of `frame`, which `reader` must read from.
     fn decode(version: i16, frame: &Bytes, reader: &mut Reader<'_>) -> Decoded<Self> {
         let mut partition = Self {
             index: PartitionId(reader.i32()?),

@@ -134,22 +134,24 @@ impl Path {
         path
     }
 
-    /// Adds the resource that an element names. Returns false if it names none.
+    /// Adds the resource that an element names. Returns false if it names none. Also remembers a coordinator type, for the
+    /// coordinator keys that follow.
     pub(super) fn enter(&mut self, element: View<'_>, keys: &[Key], side: Side) -> bool {
         let mut resource = None;
         let mut config_type = 0;
-        let mut is_exclusive = false;
+        let mut needs_name_or_id = false;
         let mut name = None;
         let mut id = None;
         for key in keys {
             let field = if side == Side::Request { key.in_request } else { key.in_response };
             let value = || Scalar::read(element, field);
             match key.role {
+                // The key has no field on this side.
                 _ if field.is_empty() => {}
                 Role::Topic => name = value().into_text(),
                 Role::TopicOrNull => {
                     name = value().into_text();
-                    is_exclusive = side == Side::Request;
+                    needs_name_or_id = side == Side::Request;
                 }
                 Role::TopicId => id = if let Scalar::Id(id) = value() { Some(id) } else { None },
                 Role::Partition => resource = Some(Resource::Partition(value().number() as i32)),
@@ -168,7 +170,8 @@ impl Path {
         if name.is_some() || id.is_some() {
             let topic = TopicKey { name, id: id.unwrap_or_default() };
             let has_both_or_neither = topic.name.is_some() != topic.id.is_nil();
-            resource = Some(if !is_exclusive || !has_both_or_neither {
+            let is_ambiguous = needs_name_or_id && has_both_or_neither;
+            resource = Some(if !is_ambiguous {
                 Resource::Topic(topic)
             } else if topic.id.is_nil() {
                 Resource::AmbiguousTopic(TopicRef::Name(StrBytes::default()))

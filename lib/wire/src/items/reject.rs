@@ -123,6 +123,8 @@ impl Splitter<'_> {
         rejected
     }
 
+    /// Checks the elements of a list and of their nested lists, and moves the rejected ones to `rejected`. The others keep
+    /// their order.
     fn split_list(
         &mut self,
         elements: &mut dyn List,
@@ -138,6 +140,7 @@ impl Splitter<'_> {
 
             let mut is_kept = decision.is_ok();
             match decision {
+                // A rejected group has the error itself, without items for its topics.
                 Err(rejection) if list.has(Role::Group) => {
                     let element = elements.element(position);
                     rejected.push(RejectedItem::new(element, list, position, Some(&rejection), Vec::new()));
@@ -149,6 +152,7 @@ impl Splitter<'_> {
                     let nested = self.split(&mut elements.element_mut(position), list.lists);
                     if !nested.is_empty() {
                         let element = elements.element(position);
+                        // An element that has lost all its nested items is removed too, unless it is a group.
                         is_kept = list.has(Role::Group) || has_items(element, list.lists);
                         rejected.push(RejectedItem::new(element, list, position, None, nested));
                     }

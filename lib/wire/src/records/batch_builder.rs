@@ -165,16 +165,21 @@ impl BatchBuilder {
             Err(_) => (Codec::None, Cow::Borrowed(self.records.as_slice())),
         };
         let attributes = self.attributes.with_codec(codec);
+
         let mut batch = Writer::with_capacity(HEADER_BYTES + records.len(), false);
         batch.i64(self.base_offset.0);
         batch.i32(length(HEADER_BYTES - LENGTH_END + records.len()));
         batch.i32(LeaderEpoch::to_wire(self.leader_epoch));
         batch.i8(MAGIC);
+
+        // The CRC covers all bytes after it, so it is filled in last.
         let crc_start = batch.len();
         batch.u32(0);
         let crc_end = batch.len();
+
+        let last_offset_delta = self.count - 1;
         batch.i16(attributes.0);
-        batch.i32(self.count - 1);
+        batch.i32(last_offset_delta);
         batch.i64(self.base_timestamp);
         batch.i64(self.append_time_ms.unwrap_or(self.max_timestamp));
         batch.i64(ProducerId::to_wire(self.producer_id));

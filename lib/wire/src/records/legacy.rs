@@ -92,6 +92,7 @@ pub(super) fn records(
 ) -> Result<(BatchHeader, Vec<u8>), BatchError> {
     let outer = read(&mut Reader::new(bytes, false)).map_err(malformed(0))?;
     let value = outer.value.unwrap_or_default();
+    // A compressed message wraps further messages in its value. An uncompressed one is the only record itself.
     let messages = match outer.attributes.codec()? {
         Codec::None => Cow::Borrowed(bytes),
         Codec::Lz4 if outer.magic == 0 => {
@@ -102,12 +103,13 @@ pub(super) fn records(
 
     let mut reader = Reader::new(&messages, false);
     let mut records = Writer::new(false);
-    let mut first = None;
+    let mut first_offset = None;
     let mut last_offset_delta = -1;
     let mut count = 0;
     while reader.remaining() > 0 {
         let message = read(&mut reader).map_err(malformed(count))?;
-        let delta = message.offset.checked_sub(*first.get_or_insert(message.offset));
+        // Offsets must increase, and their distance from the first one must fit into 32 bits.
+        let delta = message.offset.checked_sub(*first_offset.get_or_insert(message.offset));
         last_offset_delta = delta
             .and_then(|delta| i32::try_from(delta).ok())
             .filter(|delta| *delta > last_offset_delta)

@@ -135,6 +135,7 @@ impl<'a> Records<'a> {
     }
 }
 
+/// Reads the next record, and computes its offset and timestamp from the header of its batch.
 fn read_record<'a>(reader: &mut Reader<'a>, batch: &BatchHeader) -> Decoded<Record<'a>> {
     let start = reader.position();
     let length = read_length(reader)?.ok_or(DecodeError::Null { at: start })?;

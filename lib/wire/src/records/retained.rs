@@ -35,6 +35,7 @@ pub fn retain(
     keep: impl Fn(usize) -> bool,
 ) -> Result<Vec<u8>, BatchError> {
     let header = &batch.header;
+    // The delete horizon takes the place of the base timestamp, so the deltas of the records change with it.
     let base_timestamp = delete_horizon_ms.unwrap_or(header.base_timestamp);
 
     let mut kept = Writer::with_capacity(payload.bytes().len(), false);
