@@ -120,7 +120,7 @@ pub(crate) struct LogReader {
 
 impl LogReader {
     /// Reads the new lines of the logs and returns their errors. Those of a failed step are harmless only if they
-    /// cannot explain the failure.
+    /// cannot explain the failure. With `has_failed`, the result starts with the threads that have died.
     pub(crate) fn read_new(&mut self, logs: &[PathBuf], has_failed: bool) -> io::Result<Vec<LogError>> {
         let mut groups: BTreeMap<String, SimilarMessages> = BTreeMap::new();
         for path in logs {

@@ -208,6 +208,7 @@ fn hosts(model: &Model, verdict: &Verdict) -> String {
     format!("{HOST} localhost\n{}", names.enumerate().map(line).collect::<String>())
 }
 
+/// Writes the scripts of a rehearsal: their shared functions, the start with ZooKeeper, the migration and its rollback.
 fn write_scripts(directory: &Directory, layout: &Layout, stand_ins: &StandIns) -> Result<(), Error> {
     let StandIns { model, brokers, .. } = stand_ins;
     let mut functions = layout.functions(brokers, &stand_ins.client_options());

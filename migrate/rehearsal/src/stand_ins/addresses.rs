@@ -53,12 +53,14 @@ pub(super) fn localize(node: &mut Node, registered: &[String], layout: &mut Layo
     remove_misplaced(&mut node.file, &["listeners", "advertised.listeners", "log.dirs", "zookeeper.connect"]);
     remove_misplaced(&mut node.dynamic, &LISTENER_KEYS);
 
-    let count = match node.file.get("log.dirs") {
+    // A broker keeps its number of log directories.
+    let directory_count = match node.file.get("log.dirs") {
         Some(list) if !node.is_controller => list.split(',').count(),
         _ => 1,
     };
     let suffix = |index: usize| if index == 1 { String::new() } else { format!("-{index}") };
-    let directories = (1..=count).map(|index| format!("{}/{role}-{id}/data{}", layout.home, suffix(index)));
+    let directories =
+        (1..=directory_count).map(|index| format!("{}/{role}-{id}/data{}", layout.home, suffix(index)));
     node.file.set("log.dirs", &directories.collect::<Vec<_>>().join(","), MOVED);
 
     node.file.set("zookeeper.connect", &layout.zookeeper(), MOVED);

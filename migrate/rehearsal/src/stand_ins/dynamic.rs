@@ -29,7 +29,8 @@ pub(super) struct StoredConfig {
     unreadable: Map<String, Value>,
 }
 
-/// Reads the data of a node. Returns `None` if it contains no configs.
+/// Reads the data of a ZooKeeper node. Returns its configs with decrypted passwords, and what else is needed to write them
+/// back. Returns `None` if it contains no configs.
 pub(super) fn read(path: &str, data: &[u8], secrets: &EncoderSecrets) -> Option<(Layer, StoredConfig)> {
     let document = serde_json::Deserializer::from_slice(data).into_iter::<Value>().next()?.ok()?;
     let mut layer = Layer { source: path.to_owned(), ..Layer::default() };
@@ -40,6 +41,7 @@ pub(super) fn read(path: &str, data: &[u8], secrets: &EncoderSecrets) -> Option<
     };
 
     for (key, value) in document.get("config")?.as_object()?.clone() {
+        // Kafka cannot read values other than strings. They stay unreadable, so that it reacts to them.
         let text = match value {
             Value::String(text) => text,
             Value::Array(_) | Value::Object(_) => {
@@ -55,14 +57,16 @@ pub(super) fn read(path: &str, data: &[u8], secrets: &EncoderSecrets) -> Option<
         let plain = match is_password(&key).then(|| decrypt(&text, &secrets.secrets)) {
             None => text,
             Some(Ok(plain)) => plain,
+            // The password is stored without encryption.
             Some(Err(PasswordError::Form)) => {
                 stored.clear.insert(key.clone());
                 text
             }
             Some(Err(PasswordError::Secret)) if !secrets.is_generated => {
-                // Another node may have the secret, and the value can contain addresses.
-                let lost = Secret::new(rand::random::<u128>().to_string());
-                stored.unreadable.insert(key, encode("unreadable", &lost).into());
+                // Replace it by a value that no node can decrypt. Another node may have the secret of the original, which can
+                // contain addresses.
+                let discarded_secret = Secret::new(rand::random::<u128>().to_string());
+                stored.unreadable.insert(key, encode("unreadable", &discarded_secret).into());
                 continue;
             }
             Some(Err(_)) => UNKNOWN.to_owned(),

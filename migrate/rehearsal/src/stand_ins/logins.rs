@@ -27,6 +27,7 @@ pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bo
     let mut replaced = BTreeSet::new();
     for node in nodes.iter_mut() {
         replaced.extend(use_local_mechanisms(node));
+        // A missing login is in a JAAS file on the node's machine. An empty one is unusable, so it is replaced below.
         for key in required_logins(node) {
             if node.dynamic.get(&key).is_none() {
                 node.file.values.entry(key).or_default();
@@ -124,18 +125,19 @@ fn required_logins(node: &Node) -> Vec<String> {
     sasl_listeners(node).iter().flat_map(of_listener).collect()
 }
 
-/// Replaces other mechanisms by PLAIN. Returns the keys of the logins that the node now uses to connect to others.
+/// Replaces mechanisms that need another service by PLAIN. Returns the keys of the logins that the node now uses to
+/// connect to others.
 fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
     let listeners = sasl_listeners(node);
     let settings = node.effective();
-    let between = settings.inter_broker_listener();
+    let inter_broker = settings.inter_broker_listener();
     let controller = settings.list("controller.listener.names").first().copied();
     let uses_sasl = |name: &str| listeners.iter().any(|listener| listener.eq_ignore_ascii_case(name));
 
-    // Kafka's default is Kerberos.
+    // Kafka's default is Kerberos. Set it explicitly where it applies, so that it is replaced below.
     let defaults = [
         (ENABLED, listeners.iter().any(|name| settings.listener_setting(name, ENABLED).is_none())),
-        (INTER_BROKER, uses_sasl(between)),
+        (INTER_BROKER, uses_sasl(inter_broker)),
         (CONTROLLER, controller.is_some_and(uses_sasl)),
     ];
     for (key, _) in defaults.into_iter().filter(|(key, is_used)| *is_used && settings.get(key).is_none()) {
@@ -158,7 +160,7 @@ fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
 
     let is_replaced =
         |key: &str| node.file.changes.contains_key(key) || node.dynamic.changes.contains_key(key);
-    let outgoing = [(INTER_BROKER, Some(between)), (CONTROLLER, controller)].into_iter();
+    let outgoing = [(INTER_BROKER, Some(inter_broker)), (CONTROLLER, controller)].into_iter();
     outgoing
         .filter(|(key, _)| is_replaced(key))
         .filter_map(|(_, name)| Some(login_key(name?, "PLAIN")))

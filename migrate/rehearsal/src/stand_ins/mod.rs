@@ -112,6 +112,8 @@ impl StandIns {
         let secrets: BTreeMap<i32, EncoderSecrets> =
             nodes.iter_mut().map(|node| (node.id, encoder_secrets(node, original, &password))).collect();
         let (stored, mut without_file) = read_dynamic_configs(original, &mut nodes, &secrets);
+
+        // The rights depend on the original principals, so read them before the settings change.
         let principals = rights::principals(&nodes, original.files);
         for node in &mut nodes {
             let registration =
@@ -124,12 +126,14 @@ impl StandIns {
             addresses::localize_without_file(layer);
             logins::reduce(layer);
         }
+
         let voters = controllers.iter().map(|id| Voter {
             id: *id,
             host: HOST.to_owned(),
             port: layout.port(*id, VOTER),
         });
         let voters: Vec<Voter> = voters.collect();
+
         let mut tree = zookeeper::copy(original.tree, original.model, layout, &mut replacements)?;
         let mut other_files = vec![(CLIENT_FILE.to_owned(), Vec::new())];
         if has_files {
@@ -154,6 +158,7 @@ impl StandIns {
         let phase_files =
             files(&given, &options, &Mask::default()).map_err(|error| Error::Files(error.to_string()))?;
         other_files.extend(given.iter().map(|file| (file.name.clone(), file.text())));
+
         let brokers: Vec<i32> = nodes.iter().filter(|node| !node.is_controller).map(|node| node.id).collect();
         let listener = if has_files { ADMIN_LISTENER } else { "PLAINTEXT" };
         let bootstrap = brokers.iter().map(|id| layout.address(*id, listener)).collect();

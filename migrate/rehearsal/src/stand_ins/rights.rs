@@ -33,14 +33,16 @@ pub(super) fn transfer(
     replacements: &mut Replacements,
 ) -> Result<(), Error> {
     let generated = format!("User:{NODE_USER}");
-    let has_brokers = nodes.iter().any(|node| !node.is_controller && has_generated_identity(node));
-    // Planned controllers share the identity of the brokers, which need their own rights from the start.
+    let replaces_brokers = nodes.iter().any(|node| !node.is_controller && has_generated_identity(node));
+    // Planned controllers share the identity of the brokers, which need their own rights from the start. So the principals
+    // of controllers count only if no broker has the generated identity.
+    let counts = |node: &Node| if replaces_brokers { !node.is_controller } else { node.is_controller };
     let replaced: Vec<Option<&str>> = (nodes.iter().zip(principals))
-        .filter(|(node, _)| node.is_controller != has_brokers && has_generated_identity(node))
+        .filter(|(node, _)| counts(node) && has_generated_identity(node))
         .map(|(_, principal)| principal.as_deref())
         .collect();
 
-    let is_known = principals.iter().all(Option::is_some);
+    let knows_all_principals = principals.iter().all(Option::is_some);
     let acls = ClusterAcls::of(model);
     let allowed = acls.as_ref().map(ClusterAcls::allowed_principals).unwrap_or_default();
     let has_no_acls = acls.as_ref().is_some_and(ClusterAcls::is_empty);
@@ -56,6 +58,7 @@ pub(super) fn transfer(
         let is_super = |name: &str| is_super_user(&settings, name) == Some(true);
         let must_be_super = allowed.iter().all(|name| is_super(name))
             && !(has_no_acls && allows_everyone(&settings) == Some(true));
+        // The rights of an unknown principal (`None`) are inferred.
         let was_super = |name: &Option<&str>| name.map_or(must_be_super, is_super);
         let had_acl = |name: &Option<&str>| {
             name.map_or(!allowed.is_empty(), |name| allowed.contains(name) || allowed.contains("User:*"))
@@ -70,7 +73,7 @@ pub(super) fn transfer(
             needs_acl |= replaced.iter().all(|name| was_super(name) || had_acl(name));
         }
 
-        if principal.is_none() || !is_known && has_generated_identity(node) {
+        if principal.is_none() || (!knows_all_principals && has_generated_identity(node)) {
             let change = "unknown, so the files of the phases do not make the node a super user";
             node.file.set(DECLARED_PRINCIPAL, "unknown", change);
         } else if principal.as_deref() != Some(ANONYMOUS) && has_generated_identity(node) {

@@ -27,16 +27,17 @@ pub(super) struct Roster {
 }
 
 impl Roster {
-    /// Selects the nodes. Without `files`, each broker gets minimal settings.
+    /// Selects the nodes: the registered brokers, and the controllers. Without `files`, each broker gets minimal settings.
+    /// Deviations from the cluster are added to `replacements`.
     pub(super) fn of(
         model: &Model,
         files: &[Properties],
         voters: &[Voter],
         replacements: &mut Replacements,
     ) -> Result<Self, Error> {
-        let (brokers, planned) = files_by_id(files, model)?;
+        let (broker_files, controller_files) = files_by_id(files, model)?;
         let assigned: BTreeSet<i32> = model.replicas().map(|id| id.0).collect();
-        let known: BTreeSet<i32> = assigned.iter().chain(brokers.keys()).copied().collect();
+        let known: BTreeSet<i32> = assigned.iter().chain(broker_files.keys()).copied().collect();
         let mut running: BTreeSet<i32> = model.brokers.keys().filter_map(|name| name.parse().ok()).collect();
         if running.is_empty() {
             running.clone_from(&known);
@@ -53,7 +54,7 @@ impl Roster {
         let mut nodes = Vec::new();
         for id in &running {
             let rack = model.brokers.get(&id.to_string()).and_then(|node| node.as_ref().ok()?.rack.clone());
-            let mut file = match (brokers.get(id), brokers.values().next()) {
+            let mut file = match (broker_files.get(id), broker_files.values().next()) {
                 (Some(own), _) => layer(own),
                 (None, Some(other)) => {
                     replacements.add(
@@ -69,7 +70,7 @@ impl Roster {
             };
 
             file.values.insert("broker.id".to_owned(), id.to_string());
-            if !brokers.contains_key(id) {
+            if !broker_files.contains_key(id) {
                 file.values.insert("broker.id.generation.enable".to_owned(), "false".to_owned());
                 file.values.extend(rack.map(|rack| ("broker.rack".to_owned(), rack)));
             }
@@ -80,9 +81,9 @@ impl Roster {
         }
 
         let leftover = model.leftover_brokers.keys().filter_map(|name| name.parse().ok());
-        let taken = known.iter().chain(&running).copied().chain(leftover).collect();
-        let controllers = controller_ids(voters, &planned, &taken);
-        let planned = planned.into_iter().filter(|(id, _)| controllers.contains(id));
+        let taken_ids = known.iter().chain(&running).copied().chain(leftover).collect();
+        let controllers = controller_ids(voters, &controller_files, &taken_ids);
+        let planned = controller_files.into_iter().filter(|(id, _)| controllers.contains(id));
         nodes.extend(planned.map(|(id, file)| Node {
             id,
             is_controller: true,

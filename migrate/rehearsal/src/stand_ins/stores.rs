@@ -63,9 +63,11 @@ pub(super) fn adapt(
         let content = store.read(nodes);
         if replace_all && store.is_keystore() { None } else { content }
     };
+    // These are the certificates of each store in DER, or `None` if the store must be replaced.
     let contents: Vec<Option<Vec<Vec<u8>>>> = stores.iter().map(usable_content).collect();
 
     let keystores = || stores.iter().zip(&contents).filter(|(store, _)| store.is_keystore());
+    // A keystore that stays has the host names of the cluster in its certificate.
     if keystores().any(|(_, content)| content.is_some()) {
         nodes.iter_mut().for_each(skip_host_check);
     }
@@ -77,6 +79,7 @@ pub(super) fn adapt(
     if contents.iter().any(Option::is_none) {
         let trusted: BTreeSet<&Vec<u8>> = contents.iter().flatten().flatten().collect();
         let certificates = Certificates::generate(trusted.into_iter().cloned().collect())?;
+        // Even usable truststores are replaced, so that they accept the generated key.
         let truststores = all_truststores(nodes);
         let missing = keystores().filter(|(_, content)| content.is_none()).map(|(store, _)| store);
         for (index, store) in missing.chain(&truststores).enumerate() {

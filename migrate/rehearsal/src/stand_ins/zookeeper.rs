@@ -41,6 +41,7 @@ const KAFKA_NODES: [&str; 17] = [
 const CLUSTER_ACLS: &str = "/kafka-acl/Cluster/kafka-cluster";
 
 /// Returns a copy of the tree without the addresses of brokers and without the nodes of other programs.
+/// Also adapts the topic configs and the ACLs of the cluster to this machine, and adds the changes to `replacements`.
 pub(super) fn copy(
     original: &Tree,
     model: &Model,
