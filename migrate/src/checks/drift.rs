@@ -85,18 +85,21 @@ struct NodeConfigs<'a> {
 }
 
 impl<'a> NodeConfigs<'a> {
+    /// Collects the configurations of the node `id`: its files, its dynamic configs, and the settings that it runs with.
     fn of(facts: &Facts<'a>, id: i32, software: &Software) -> Self {
         let model = facts.zookeeper.map(|(_, model)| model);
         let node = facts.nodes.iter().find(|node| node.id.is_some_and(|own| own.0 == id));
-        let line = node.and_then(KafkaNode::release_line).or(software.line);
+        let release_line = node.and_then(KafkaNode::release_line).or(software.line);
+        let is_before_kafka_3 = release_line.is_some_and(|(major, _)| major < 3);
         let as_read = |file: &Properties| {
-            if line.is_some_and(|line| line.0 < 3) { kafka2::upgraded(file) } else { file.clone() }
+            if is_before_kafka_3 { kafka2::upgraded(file) } else { file.clone() }
         };
         let own = |files: &[Properties]| -> Vec<Properties> {
             files.iter().filter(|file| broker_id(file, model) == Some(id)).map(as_read).collect()
         };
 
         let mut phases = own(facts.properties);
+        // A broker turns the migration flag on and then moves to KRaft. A controller starts with the flag and then drops it.
         phases.sort_by_key(|file| (file.is_kraft(), file.is_true(FLAG) == file.is_broker()));
         // The input file of a controller is incomplete.
         let sources: Vec<Properties> = own(facts.sources).into_iter().filter(Properties::is_broker).collect();
@@ -109,8 +112,9 @@ impl<'a> NodeConfigs<'a> {
             of_broker.chain(stored.entries().map(|(key, value)| (key.to_owned(), value.to_owned())));
 
         let mut running = reported.map(|running| as_read(&running.file));
+        // On Kafka 3.9, compare with the protocol version that is in effect, which the broker's file may leave unset.
         let protocol = node.and_then(|node| node.settings.as_ref()?.get(PROTOCOL_VERSION));
-        if let (Some(running), Some(protocol), Some((3, 9))) = (&mut running, protocol, line) {
+        if let (Some(running), Some(protocol), Some((3, 9))) = (&mut running, protocol, release_line) {
             running.set(PROTOCOL_VERSION, protocol, None);
         }
 
@@ -128,6 +132,7 @@ impl<'a> NodeConfigs<'a> {
 }
 
 impl Drift {
+    /// Runs the comparisons for all nodes that have files, and reports installed files that belong to none of them.
     fn of(facts: &Facts<'_>) -> Self {
         if facts.is_migration_over() {
             return Self::default();
@@ -166,6 +171,8 @@ impl Drift {
         drift
     }
 
+    /// Compares each file of a node with the running broker and the installed file, and each phase with the previous one.
+    /// Each setting is reported once. Those that cannot be compared go to `not_compared`.
     fn compare(&mut self, configs: &NodeConfigs<'_>, intended: &IntendedChanges<'_>) {
         let mut reported = BTreeSet::new();
         let mut unknown = BTreeSet::new();
@@ -200,6 +207,7 @@ impl Drift {
             self.between_phases.extend(report(&pair[1], comparison, &format!("in {}", pair[0].name)));
         }
 
+        // With an installed file, these settings were compared with that instead.
         unknown.retain(|key| configs.installed.is_none() && !reported.contains(key));
         if !unknown.is_empty() {
             let evidence =

@@ -199,20 +199,21 @@ fn change(key: &str, before: &Properties, after: &Properties) -> Option<String> 
     })
 }
 
+/// Reports the first problem of each broker whose listeners are set by dynamic configs.
 fn dynamic_listeners(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = not_compared(facts, |key| LISTENER_KEYS.contains(&key));
     for node in configured_nodes(facts) {
-        let set: Vec<&str> =
+        let dynamic_keys: Vec<&str> =
             LISTENER_KEYS.into_iter().filter(|key| node.dynamic.own.contains_key(*key)).collect();
         let is_unknown = |key: &&str| is_same(node.file.get(key), node.zookeeper.running.get(key)).is_none();
-        let symptom = |what: &str| Symptom::of(&node.file.name, format!("the dynamic {} {what}", some(&set)));
-        let moved = node.zookeeper.running.bound_listeners().into_iter().find(|now| {
+        let symptom =
+            |what: &str| Symptom::of(&node.file.name, format!("the dynamic {} {what}", some(&dynamic_keys)));
+        // Find a listener of the running broker that has another address in the file.
+        let moved = node.zookeeper.running.bound_listeners().into_iter().find(|running| {
             let is_moved =
-                |host, port| port != now.port || is_same(Some(host), Some(now.host)) == Some(false);
-            node.file
-                .bound_listeners()
-                .iter()
-                .any(|own| own.is_named(now.name) && is_moved(own.host, own.port))
+                |host, port| port != running.port || is_same(Some(host), Some(running.host)) == Some(false);
+            let of_file = node.file.bound_listeners();
+            of_file.iter().any(|own| own.is_named(running.name) && is_moved(own.host, own.port))
         });
 
         if let Some(name) = unmapped_controller_listener(facts, &node) {
@@ -230,9 +231,9 @@ fn dynamic_listeners(facts: &Facts<'_>) -> Vec<Symptom> {
                 listener.name, listener.host, listener.port
             );
             found.push(symptom(&what));
-        } else if set.iter().any(is_unknown) {
+        } else if dynamic_keys.iter().any(is_unknown) {
             found.push(symptom("must equal the file, but a placeholder is not resolved").at(Error));
-        } else if !set.is_empty() {
+        } else if !dynamic_keys.is_empty() {
             let fix = "delete the dynamic config before you change the listeners in the file";
             found.push(
                 symptom("is accepted as long as the advertised listeners equal the file")
@@ -254,6 +255,7 @@ fn unmapped_controller_listener<'a>(facts: &Facts<'a>, node: &ConfiguredNode<'_>
     (!mapped.any(|(listener, _)| listener.trim().eq_ignore_ascii_case(name))).then_some(name)
 }
 
+/// Reports dynamic security settings of listeners that the file lacks or contradicts, with their effect in KRaft mode.
 fn listener_security(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = not_compared(facts, |key| is_listener_setting(key) && !LISTENER_KEYS.contains(&key));
     for node in configured_nodes(facts) {
@@ -339,6 +341,7 @@ fn ignored_settings(facts: &Facts<'_>) -> Vec<Symptom> {
     found.collect()
 }
 
+/// Reports hosts in `max.connections.per.ip.overrides` that do not resolve, in files and in dynamic configs.
 fn unresolved_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
     const KEY: &str = "max.connections.per.ip.overrides";
     let files = facts
