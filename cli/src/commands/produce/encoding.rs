@@ -58,7 +58,9 @@ impl EncodingArgs {
         SchemaAdvisor::new(registry.flatten(), is_plain, has_latest_key_schema)
     }
 
-    /// Returns the encoder. `reads_json_lines` is true if the input may name schemas itself.
+    /// Checks the schema options, loads the schemas that they name, and returns the encoder.
+    ///
+    /// `reads_json_lines` is true if the input may name schemas itself.
     pub async fn encoder(
         &self,
         topic: Option<&str>,
@@ -66,7 +68,9 @@ impl EncodingArgs {
         context: &mut Context,
     ) -> Result<RecordEncoder, CliError> {
         let schemas = &self.schemas;
-        schemas.check(self.encode || reads_json_lines)?;
+        let has_default_schema = self.encode || reads_json_lines;
+        schemas.check(has_default_schema)?;
+
         let registry = if self.encode {
             let hint = "or name a local schema with --value-schema FILE";
             Some(context.required_registry().map_err(|error| error.hint(hint))?)
@@ -85,11 +89,8 @@ impl EncodingArgs {
         };
 
         let is_file = |field| matches!(schemas.schema(field), Some(SchemaName::File(_)));
-        if registry.is_none()
-            && !reads_json_lines
-            && self.schema_id_in.is_none()
-            && RecordField::BOTH.into_iter().any(is_file)
-        {
+        let has_schema_file = RecordField::BOTH.into_iter().any(is_file);
+        if has_schema_file && registry.is_none() && !reads_json_lines && self.schema_id_in.is_none() {
             context.note("no schema registry is configured, so the records get no schema id");
         }
 

@@ -251,6 +251,7 @@ impl ProduceArgs {
         }
     }
 
+    /// Parses the options that determine how input is converted to records.
     fn recipe(&self, topic: Option<Arc<str>>) -> Result<Recipe, CliError> {
         let headers = self.headers.iter().map(|header| {
             // rpk and Kafka's console producer write KEY:VALUE.
@@ -264,7 +265,7 @@ impl ProduceArgs {
         if delimiter.as_ref().is_some_and(Vec::is_empty) {
             return Err(CliError::usage("the delimiter of -K is empty"));
         }
-        let time = |text: &String| {
+        let parse_timestamp = |text: &String| {
             parse_time(text, Timestamp::now()).map_err(|error| CliError::usage(format!("-T {error}")))
         };
 
@@ -276,7 +277,7 @@ impl ProduceArgs {
             line_syntax: self.line_syntax.clone(),
             headers: headers.collect::<Result<_, CliError>>()?,
             partition: self.partition.map(PartitionId),
-            timestamp_ms: self.timestamp.as_ref().map(time).transpose()?,
+            timestamp_ms: self.timestamp.as_ref().map(parse_timestamp).transpose()?,
             empty_is_null: self.empty_is_null,
             is_json: self.json,
             ignored: self.ignore.iter().map(|field| Ignored::from(*field)).collect(),
@@ -308,7 +309,7 @@ fn unescape(text: &str) -> Vec<u8> {
     text.replace("\\t", "\t").replace("\\n", "\n").replace("\\0", "\0").into_bytes()
 }
 
-/// Runs `kr produce`.
+/// Runs `kr produce`: connects, sends the input, accounts for the input that was not sent, and prints the report.
 pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
     console::apply(&mut args, context)?;
@@ -317,12 +318,14 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
     let topic = args.topic(&cut)?;
     let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
     let mut deliveries = Deliveries::new(failed::create(&args, &rules)?, args.txn.is_some());
+
     let connected = tokio::select! {
         connected = Sending::connect(&args, topic.as_ref(), context) => connected,
         () = signals::interrupted() => Err(sending::interruption()),
     };
     let (mut inputs, sent, limits) = match connected {
         Ok(mut sending) => {
+            // If the schema allows no array as a value, an array in the input is a list of records.
             let refuses_arrays =
                 topic.as_ref().is_some_and(|topic| sending.feed.encoder.refuses_arrays(topic));
             if refuses_arrays && rules.recipe.json_layout == JsonLayout::Values {
@@ -335,14 +338,19 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
         // Standard input may still start with the password, which must not be saved.
         Err(error) if context.global.sasl_password_stdin && args.reads_stdin() => return Err(error),
         Err(error) if args.failed.is_none() || error.kind == Kind::Usage => return Err(error),
+        // The connection has failed, but the input is still read, so that `--failed` saves it.
         Err(error) => {
             (Inputs::read(args.sources(context)?, rules, Box::new(|| LONGEST_BYTES)), Err(error), None)
         }
     };
+
+    // Input that was not sent is counted for the report, and saved with `--failed`.
     let mut unread = Unread::default();
-    let wait = failed::time_for_the_rest(&args, sending::is_interrupted(&sent), context);
-    let reading = tokio::time::timeout(wait, unread.read_rest(&mut inputs, deliveries.failed_file.as_mut()));
+    let time_limit = failed::time_for_the_rest(&args, sending::is_interrupted(&sent), context);
+    let reading =
+        tokio::time::timeout(time_limit, unread.read_rest(&mut inputs, deliveries.failed_file.as_mut()));
     sending::finish(reading).await;
     unread.give_up(inputs, deliveries.failed_file.as_mut());
+
     report::print(ProduceResults { deliveries, unread, stop: sent.err(), limits }, &args, context).await
 }

@@ -56,7 +56,7 @@ impl Item for WrittenRecords {
 
 published!(WrittenRecords, "produce");
 
-/// Prints the results, and returns the exit code.
+/// Completes the files of `--failed`, prints the results, and returns the exit code.
 pub(super) async fn print(
     results: ProduceResults,
     args: &ProduceArgs,
@@ -71,6 +71,7 @@ pub(super) async fn print(
     }
 
     let saved = deliveries.failed_file.as_mut().map_or(Ok(()), |file| file.finish());
+    // Looking up the size limits for hints would delay the exit after an interrupt.
     let limits = if is_interrupted { None } else { limits };
     let mut report = record_report(&deliveries, limits).await;
     let mut exit = stop.as_ref().map_or(Exit::of(&report), |error| error.kind.into());
@@ -109,6 +110,7 @@ pub(super) async fn print(
         context.view.format = args.output;
         context.show_with_summary(&report, &serde_json::to_value(summary).map_err(CliError::json)?)?;
     }
+    // A failure in the report holds only the first hint of its error.
     for hint in stop.iter().flat_map(|error| error.hints.iter().skip(1)) {
         context.warn(&format!("hint: {hint}"));
     }
@@ -172,6 +174,7 @@ async fn record_report(deliveries: &Deliveries, mut limits: Option<SizeLimits>) 
     Report { items: items.collect(), failures, applied: None }
 }
 
+/// Describes why a record failed. If the broker found it too large, looks up the topic's limit in `limits` for the hint.
 async fn failure(record: &FailedRecord, limits: Option<&mut SizeLimits>) -> Failure {
     let FailedRecord { origin, cause } = record;
     let too_large = |RecordSize { topic, bytes }: &RecordSize| {
@@ -193,6 +196,7 @@ async fn failure(record: &FailedRecord, limits: Option<&mut SizeLimits>) -> Fail
 
     let failure = Failure::of(origin.to_string(), error);
     let is_unconfirmed = matches!(**error, kr_client::Error::Unconfirmed(_));
+    // An unconfirmed record may have been written, so it is never described as too large.
     let code = if is_unconfirmed { None } else { error.code() };
     match code {
         Some(ErrorCode::MESSAGE_TOO_LARGE) if failure.message.contains("max.request.size") => {

@@ -28,7 +28,7 @@ pub(super) struct Sending {
 }
 
 impl Sending {
-    /// Checks the topic and its schemas, and begins the transaction.
+    /// Connects, checks the topic and its schemas, and creates the producer. With `--txn`, also begins the transaction.
     pub async fn connect(
         args: &ProduceArgs,
         topic: Option<&Arc<str>>,
@@ -67,7 +67,9 @@ impl Sending {
         Ok(Self { feed, transaction, is_json: args.json })
     }
 
-    /// Sends the input, and returns when each record that it took has its result. An error tells why it stopped.
+    /// Sends the input, waits for the result of each record that it took, and commits or aborts the transaction.
+    ///
+    /// An error tells why it stopped.
     pub async fn send(
         &mut self,
         inputs: &mut Inputs,
@@ -80,10 +82,10 @@ impl Sending {
         };
 
         if !is_interrupted(&sent) {
-            let is_aborted = self.transaction.is_some() && (sent.is_err() || deliveries.must_abort());
+            let will_abort = self.transaction.is_some() && (sent.is_err() || deliveries.must_abort());
             let results = async {
-                // A closed producer has no records left.
-                if is_aborted {
+                if will_abort {
+                    // This fails only if the producer is closed, and then it has no records left.
                     let _ = self.feed.producer.abandon().await;
                 }
                 // Records that were sent before a failure may still be written.
@@ -92,6 +94,7 @@ impl Sending {
             tokio::select! {
                 () = results => {}
                 () = signals::interrupted() => {
+                    // The interrupt replaces an earlier error as the result, so that error is printed here.
                     if let Err(error) = std::mem::replace(&mut sent, Err(interruption())) {
                         context.print_failures(&[Failure::of_command(&error)]);
                     }
@@ -102,6 +105,7 @@ impl Sending {
         if is_interrupted(&sent) {
             signals::leave(self.feed.producer.abandon()).await;
         }
+        // Records that still have no result count as unknown.
         deliveries.give_up();
 
         match self.transaction.take() {
