@@ -174,7 +174,7 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
 }
 
 impl Pulse {
-    /// Returns everything except the lists of partitions and events, which metrics do not need.
+    /// Summarizes the state of the cluster. Leaves the lists of partitions and events empty, which metrics do not need.
     fn of(state: &ClusterState) -> Self {
         let counts = state.counts;
         let quorum = state.known_quorum();

@@ -193,7 +193,7 @@ pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliEr
     Ok(if is_stopped.get() { Exit::INTERRUPTED } else { exit })
 }
 
-/// Selects the records, and reviews the change.
+/// Selects the records, reports those that are left out, and reviews the change. Sends no record.
 async fn prepare(
     args: &ResendArgs,
     context: &mut Context,
@@ -201,8 +201,9 @@ async fn prepare(
     let now = Timestamp::now();
     let request = args.request(now)?;
     let filter = filter::parse(args.condition.as_deref(), now)?;
-    let has_fields = filter.as_ref().is_some_and(|filter| filter.fields() != Fields::default());
-    let registry = if has_fields { context.registry()? } else { None };
+    // The registry is needed only if the filter looks into keys or values.
+    let needs_decoding = filter.as_ref().is_some_and(|filter| filter.fields() != Fields::default());
+    let registry = if needs_decoding { context.registry()? } else { None };
     let mut decoder = RecordDecoder::new(DecoderOptions { registry, ..DecoderOptions::default() });
 
     let client = context.client().await?;

@@ -20,7 +20,7 @@ pub use args::TuiArgs;
 use contexts::ConfiguredContexts;
 use kr_text::zone;
 
-/// Runs `kr tui`.
+/// Runs `kr tui` on a cluster or a recording. With `--export`, converts the recording instead, and needs no terminal.
 pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError> {
     let recording = match &args.replay {
         Some(file) => Some(replay::open_recording(file, args, context)?),
@@ -42,7 +42,7 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
     }
 
     kr_devcluster::release_unused_memory();
-    let show = match recording {
+    let source = match recording {
         Some(recording) => recording.show(args.speed)?,
         None => {
             let contexts = ConfiguredContexts::new(context, args.read_only)?;
@@ -64,9 +64,10 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
         with_mouse: !args.no_mouse,
         is_remote: environment.var("SSH_CONNECTION").is_some(),
         directory: environment.current_dir().map_or_else(|| PathBuf::from("."), PathBuf::from),
-        show,
+        show: source,
     };
 
+    // The terminal UI handles signals itself.
     crate::process::signals::stop_handling();
     app::run(options).await.map_err(|error| CliError::usage(format!("cannot use the terminal: {error}")))?;
     Ok(Exit::DONE)

@@ -260,6 +260,8 @@ impl Watch<'_> {
         }
     }
 
+    /// Queues the wanted events of an update for printing. Also reports each gap once, and when the cluster stops or starts
+    /// answering.
     fn handle_message(&mut self, update: ClusterUpdate, context: &mut Context) -> Result<(), CliError> {
         const WAITING_EVENTS_MAX: usize = 10_000;
 
@@ -280,7 +282,7 @@ impl Watch<'_> {
                 }
             }
             ClusterUpdate::Unrecorded(_, UnrecordedObservation::Advice(advice)) => self.advice = advice,
-            // The text of an error changes with the order in which the brokers were asked.
+            // Problems are compared by their advice. The error text changes with the order in which brokers were asked.
             ClusterUpdate::Failed(failure)
                 if failure.is_total && self.last_problem.as_ref() != Some(&self.advice) =>
             {
@@ -290,7 +292,7 @@ impl Watch<'_> {
                 self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
                 self.last_problem = Some(self.advice.clone());
             }
-            // Other observations may consist of failures.
+            // Only this observation proves that the cluster answers. Others may consist of failures.
             ClusterUpdate::Observed(Observation::Cluster(_)) if self.last_problem.take().is_some() => {
                 context.note("the cluster answers again")
             }
@@ -427,6 +429,7 @@ fn row(event: &Event) -> EventRow {
     }
 }
 
+/// Returns the JSON fields that are specific to the kind of a change.
 fn detail(change: &Change) -> Value {
     let ids = |ids: &[kr_wire::ids::NodeId]| ids.iter().map(|id| id.0).collect::<Vec<_>>();
     let id = |id: &Option<kr_wire::ids::NodeId>| id.map(|id| id.0);
