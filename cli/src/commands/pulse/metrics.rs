@@ -11,7 +11,7 @@ use super::{Broker, Pulse};
 use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
 use crate::output::rows::cause::CauseRow;
 
-/// Converts the result of `kr pulse`.
+/// Converts the result of `kr pulse` to gauges. A count that may be too low is left out if it is 0.
 pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     let mut metrics = Metrics::new("kr_pulse", pulse.cluster_id.clone());
     // Without a controller, or while a broker that has failed is not fenced yet, the ISRs look better than they are.
@@ -21,8 +21,8 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         None => true,
     } || state.is_quorum_lost();
     let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || (broker.was_asked && !broker.silent));
-    let sees_all = state.diagnosis.hidden.topics.is_none() || state.excused().contains(Data::Topics);
-    let is_exact = sees_all && all_answer && !has_no_controller;
+    let sees_all_topics = state.diagnosis.hidden.topics.is_none() || state.excused().contains(Data::Topics);
+    let is_exact = sees_all_topics && all_answer && !has_no_controller;
     let is_complete =
         is_exact && state.groups.is_some() && pulse.unchecked.is_empty() && pulse.min_isr_unknown == 0;
     metrics.require(is_complete);
@@ -33,13 +33,13 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     #[rustfmt::skip]
     let counts = [
         ("alarms", "Current problems.", lower_bound(pulse.alarms.len(), is_complete)),
-        ("partitions", "Partitions of all topics.", lower_bound(pulse.partitions, sees_all)),
+        ("partitions", "Partitions of all topics.", lower_bound(pulse.partitions, sees_all_topics)),
         ("under_replicated_partitions", "Partitions with replicas that are not in sync.", lower_bound(pulse.under_replicated, is_exact)),
         ("under_min_isr_partitions", "Partitions that reject writes with acks=all.", lower_bound(pulse.under_min_isr, is_exact && pulse.min_isr_unknown == 0)),
         ("offline_partitions", "Partitions without a leader.", lower_bound(pulse.offline, is_exact)),
         ("not_preferred_partitions", "Partitions that are not led by their preferred leader.", lower_bound(pulse.not_preferred, is_exact)),
         ("reassigning_partitions", "Partitions that are being reassigned.", pulse.moving),
-        ("hanging_transactions", "Transactions that hang or may hang.", lower_bound(transactions.found.len(), sees_all && transactions.gap.is_none())),
+        ("hanging_transactions", "Transactions that hang or may hang.", lower_bound(transactions.found.len(), sees_all_topics && transactions.gap.is_none())),
         ("stuck_rebalances", "Groups whose rebalance makes no progress.", lower_bound(rebalances, has_all_groups(state))),
         ("unmeasured_groups", "Listed groups whose lag has not been measured.", state.groups.as_ref().map(|_| state.unmeasured_groups())),
         ("quorum_tolerated_failures", "Further voters that may fail.", voters_may_fail),
@@ -52,7 +52,7 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     if !state.is_quorum_lost() {
         add_quorum(&mut metrics, pulse);
     }
-    add_brokers(&mut metrics, &pulse.brokers, sees_all, is_exact);
+    add_brokers(&mut metrics, &pulse.brokers, sees_all_topics, is_exact);
     add_nodes(&mut metrics, &state.node_facts());
     add_connectors(&mut metrics, state);
     add_ignored(&mut metrics, state);
@@ -69,19 +69,22 @@ pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
     let mut metrics = Metrics::new("kr_group_lag", cluster_id);
     metrics.require(has_all_groups(state) && state.diagnosis.hidden.topics.is_none());
     let groups: Vec<_> = state.watched.groups.keys().filter_map(|id| state.group_summary(id)).collect();
-    let seconds = |from_ms: i64, to_ms: i64| (to_ms - from_ms).max(0) as f64 / 1000.0;
+    let seconds_between = |from_ms: i64, to_ms: i64| (to_ms - from_ms).max(0) as f64 / 1000.0;
+
+    // Adds a gauge with one sample for each topic of each group.
     let mut add = |(name, help), value: &dyn Fn(&GroupSummary, &TopicLag) -> Option<f64>| {
         let mut gauge = metrics.gauge(name, help);
-        for (group, topic) in
-            groups.iter().flat_map(|group| group.topics.iter().map(move |topic| (group, topic)))
-        {
-            gauge.sample(&[("group", &group.id), ("topic", &topic.topic)], value(group, topic));
+        for group in &groups {
+            for topic in &group.topics {
+                gauge.sample(&[("group", &group.id), ("topic", &topic.topic)], value(group, topic));
+            }
         }
     };
     add(LAG_RECORDS, &|_, topic| lower_bound(topic.lag.at_least()? as f64, topic.lag.exact().is_some()));
     add(LAG_UNKNOWN, &|_, topic| Some(topic.lag.unknown() as f64));
     add(LAG_SECONDS, &|group, topic| {
-        topic.unread_since.and_then(|since| lower_bound(seconds(since.at_ms, group.at_ms), since.is_exact))
+        let since = topic.unread_since?;
+        lower_bound(seconds_between(since.at_ms, group.at_ms), since.is_exact)
     });
     add(("abandoned", "1 if no member of the running group reads the topic."), &|_, topic| {
         topic.is_abandoned.then_some(1.0)
@@ -106,7 +109,7 @@ pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
     let oldest = groups.iter().map(|group| group.at_ms).min();
     metrics
         .gauge("age_seconds", "Age of the oldest measurement of a group.")
-        .sample(&[], oldest.map(|at_ms| seconds(at_ms, state.now.0)));
+        .sample(&[], oldest.map(|at_ms| seconds_between(at_ms, state.now.0)));
     metrics
 }
 

@@ -33,6 +33,9 @@ const SECOND_TRY: Duration = Duration::from_secs(3);
 const SEARCH_WAIT: Duration = Duration::from_secs(16);
 
 /// Returns the state with everything that alarms depend on.
+///
+/// The poller collects the basic state. Meanwhile a second client finds a broker that is up to date, and then reads
+/// the rest.
 pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Result<ClusterState, CliError> {
     options.client.needs.brokers = true;
     let connect = options.connect.take();
@@ -40,26 +43,31 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
     let expectations = Arc::clone(&context.config.expectations);
 
     // Tasks end when this set is dropped.
-    let mut groups = JoinSet::new();
-    let current = async {
+    let mut early_groups = JoinSet::new();
+    let prepare_client = async {
         // This fails if the cluster is unavailable. The poller would retry forever.
         let client = context.client().await?;
         client.catch_up(&[]).await;
-        let (shape, _) = tokio::join!(requests::cluster(&client, &[]), client.visible_topics());
+        // The topics are requested only to fill the client's metadata cache.
+        let (described, _) = tokio::join!(requests::cluster(&client, &[]), client.visible_topics());
         // The groups take the most round trips. Their search starts now, and counts if all brokers turn out to answer.
-        if let Ok(shape) = &shape {
-            let (client, brokers) = (client.clone(), shape.brokers.clone());
-            groups.spawn(async move { diagnosis::all_groups(&client, &brokers, &BTreeSet::new()).await });
+        if let Ok(described) = &described {
+            let (client, brokers) = (client.clone(), described.brokers.clone());
+            early_groups
+                .spawn(async move { diagnosis::all_groups(&client, &brokers, &BTreeSet::new()).await });
         }
+        // The client caches this check of the user's rights, which `search` needs later.
         diagnosis::hidden(&client).await;
-        Ok::<_, CliError>((client, shape.ok().map(|shape| in_service(&shape.brokers))))
+        Ok::<_, CliError>((client, described.ok().map(|described| in_service(&described.brokers))))
     };
     let polled = async { Ok(poll_until_complete(options, time_limit, expectations).await) };
-    let ((client, brokers), cluster) = tokio::try_join!(biased; current, polled)?;
+    let ((client, unfenced_brokers), cluster) = tokio::try_join!(biased; prepare_client, polled)?;
 
     let mut cluster = cluster?;
-    if brokers != Some(in_service(cluster.brokers())) {
-        groups.shutdown().await;
+    let agrees_with_poller = unfenced_brokers == Some(in_service(cluster.brokers()));
+    if !agrees_with_poller {
+        // The search for groups may have asked the wrong brokers, so `search` repeats it.
+        early_groups.shutdown().await;
         if client.outdated().is_none() {
             replace_if_outdated(&client, &mut cluster).await?;
         }
@@ -67,7 +75,7 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
     add_minimums(&client, &mut cluster).await?;
 
     let connectors = async { Some(connectors::read(connect.as_ref()?, &client).await) };
-    let ((), connectors) = tokio::join!(search(&client, &mut cluster, groups), connectors);
+    let ((), connectors) = tokio::join!(search(&client, &mut cluster, early_groups), connectors);
     if let Some(seen) = connectors {
         cluster.observe_unrecorded(cluster.now, seen);
     }
@@ -138,36 +146,41 @@ async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: J
     [hidden, nodes].into_iter().chain(transactions).chain(groups).for_each(|seen| cluster.observe(seen));
 }
 
-/// Polls until all data of the first page is available.
+/// Polls until all data of the first page is available, or until the time is up.
+///
+/// Returns a partial state if at least the metadata has arrived, and otherwise an error.
 async fn poll_until_complete(
     options: PollOptions,
     time_limit: Duration,
     expectations: Arc<Expectations>,
 ) -> Result<ClusterState, CliError> {
     let (sender, mut messages) = mpsc::channel(256);
-    let (wants, intents) = mpsc::unbounded_channel();
+    let (commands, command_receiver) = mpsc::unbounded_channel();
     // Sending cannot fail, because the poller runs until this function ends.
-    let _ = wants.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
+    let _ =
+        commands.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
     let second_try = options.client.lengthened(SECOND_TRY);
-    let poller = tokio::spawn(poller::run(options, intents, sender));
+    let poller = tokio::spawn(poller::run(options, command_receiver, sender));
 
     let mut cluster = ClusterState::default();
     cluster.unrecorded.expectations = expectations;
-    let mut has_log = false;
-    let mut failure = None;
+    let mut has_metadata_log = false;
+    let mut last_failure = None;
     let mut quorum_failure = None;
-    let end = Instant::now() + time_limit;
-    let mut grace: Option<Instant> = None;
-    while !(is_complete(&cluster) && has_log && cluster.counts.unknown_min == 0) {
+    let deadline = Instant::now() + time_limit;
+    // An earlier deadline, set after a failure or once only optional data is missing.
+    let mut grace_end: Option<Instant> = None;
+    while !(is_complete(&cluster) && has_metadata_log && cluster.counts.unknown_min == 0) {
         // With ZooKeeper, other polls fail first if the silent broker is the controller. Only its own poll names it.
         let awaits_broker = cluster.profile().store == MetadataStore::ZooKeeper && !has_pulses(&cluster);
-        let until = match grace {
-            Some(grace) if !awaits_broker => grace.min(end),
-            _ => end,
+        let until = match grace_end {
+            Some(grace_end) if !awaits_broker => grace_end.min(deadline),
+            _ => deadline,
         };
         match tokio::time::timeout_at(until, messages.recv()).await {
             Ok(Some(ClusterUpdate::Observed(seen))) => {
-                has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
+                has_metadata_log |=
+                    matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
                 cluster.observe(seen);
                 cluster.settle();
             }
@@ -177,16 +190,16 @@ async fn poll_until_complete(
                 if failed.purpose == Purpose::Quorum {
                     quorum_failure = Some(error.clone());
                 }
-                failure = Some(error);
-                grace.get_or_insert(Instant::now() + second_try);
+                last_failure = Some(error);
+                grace_end.get_or_insert(Instant::now() + second_try);
             }
             Ok(Some(_)) => {}
             Ok(None) | Err(_) => break,
         }
 
         if is_complete(&cluster) {
-            let last = Instant::now() + GRACE;
-            grace = Some(grace.map_or(last, |grace| grace.min(last)));
+            let latest_end = Instant::now() + GRACE;
+            grace_end = Some(grace_end.map_or(latest_end, |end| end.min(latest_end)));
         }
     }
     poller.abort();
@@ -202,7 +215,7 @@ async fn poll_until_complete(
         }
         return Ok(cluster);
     }
-    let why = failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
+    let why = last_failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
     Err(CliError::new(Kind::Unreachable, format!("cannot read the state of the cluster: {why}")))
 }
 

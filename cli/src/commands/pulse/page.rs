@@ -112,9 +112,10 @@ impl Pulse {
         }
     }
 
+    /// Writes the summary: alarms, controller, quorum and the counts of partitions.
     fn write_facts(&self, page: &mut Page) {
         let or_unknown = |number: Option<String>| number.unwrap_or_else(|| "?".to_owned());
-        let unknown = match self.min_isr_unknown {
+        let unknown_min_isr = match self.min_isr_unknown {
             0 => String::new(),
             count => format!(" ({count} unknown)"),
         };
@@ -125,29 +126,29 @@ impl Pulse {
             // A new leader does not know the state of the other controllers yet.
             (None, None) => "state of the other controllers not known yet".to_owned(),
         };
-        let lost = self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id);
-        let lost = comma_separated(lost);
+        let lagging = self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id);
+        let lagging = comma_separated(lagging);
+        let quorum = if lagging.is_empty() {
+            quorum
+        } else {
+            format!("{quorum}; lagging or not responding: {lagging}")
+        };
 
-        let alarms = match (self.alarms.is_empty(), self.unchecked.is_empty()) {
-            (true, true) => "none".to_owned(),
-            (true, false) => "unknown: none found, but not everything could be checked".to_owned(),
-            (false, _) if self.alarms.len() > 3 => {
-                format!("{}; and {} more", self.alarms[0], self.alarms.len() - 1)
-            }
-            (false, _) => self.alarms.join("; "),
+        let alarms = match self.alarms.len() {
+            0 if self.unchecked.is_empty() => "none".to_owned(),
+            0 => "unknown: none found, but not everything could be checked".to_owned(),
+            1..=3 => self.alarms.join("; "),
+            count => format!("{}; and {} more", self.alarms[0], count - 1),
         };
 
         page.fields([
             ("Alarms", alarms),
             ("Active controller", or_unknown(self.controller.map(|id| id.to_string()))),
             ("Controller epoch", or_unknown(self.controller_epoch.map(|epoch| epoch.to_string()))),
-            (
-                "Quorum",
-                if lost.is_empty() { quorum } else { format!("{quorum}; lagging or not responding: {lost}") },
-            ),
+            ("Quorum", quorum),
             ("Partitions", self.partitions.to_string()),
             ("Under-replicated", self.under_replicated.to_string()),
-            ("Below min ISR", format!("{}{unknown}", self.under_min_isr)),
+            ("Below min ISR", format!("{}{unknown_min_isr}", self.under_min_isr)),
             ("Offline", self.offline.to_string()),
             ("Not on preferred leader", self.not_preferred.to_string()),
             ("Being reassigned", or_unknown(self.moving.map(|count| count.to_string()))),

@@ -45,9 +45,9 @@ pub(super) async fn run(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let view = &context.view;
-    let is_plain =
-        view.columns.is_empty() && view.sort.is_none() && !view.no_headers && context.watched.is_none();
-    if !is_plain || !matches!(view.format, Format::Table | Format::Prometheus) {
+    let has_output_options =
+        !view.columns.is_empty() || view.sort.is_some() || view.no_headers || context.watched.is_some();
+    if has_output_options || !matches!(view.format, Format::Table | Format::Prometheus) {
         return Err(CliError::usage(
             "--listen prints nothing, so it does not work with --watch or output options",
         ));
@@ -72,11 +72,13 @@ pub(super) async fn run(
         ..DisplayedContent::default()
     }));
 
+    // A message is printed only when the cluster stops or starts answering.
     let apply = async {
         let mut is_lost = false;
         while let Some(update) = updates.recv().await {
             let failure = exporter.apply(update);
-            let was_lost = std::mem::replace(&mut is_lost, failure.is_some());
+            let was_lost = is_lost;
+            is_lost = failure.is_some();
             if was_lost == is_lost {
                 continue;
             }
@@ -119,15 +121,19 @@ impl Exporter {
         total_failure(&state)
     }
 
+    /// Advances the state to the current time, and returns the body of `/metrics`.
+    ///
+    /// While the cluster does not answer, its last values are left out, and only the cause is reported.
     fn text(&self) -> String {
         let mut state = self.state();
         state.tick(system_time());
         state.settle();
         let pulse = Pulse::of(&state);
         let age = state.cluster.as_ref().map(|seen| state.now.since(seen.as_of));
-        let no_answer = total_failure(&state)
-            .map(|error| error.to_string())
-            .or_else(|| (age >= Some(CURRENT_FOR)).then(String::new));
+        let is_stale = age.is_some_and(|age| age >= CURRENT_FOR);
+        // Stale data also counts as no answer, but has no error text.
+        let no_answer =
+            total_failure(&state).map(|error| error.to_string()).or_else(|| is_stale.then(String::new));
         let is_up = no_answer.is_none() && age.is_some() && state.topics_as_of.is_some();
 
         let mut all = if is_up {
@@ -135,14 +141,9 @@ impl Exporter {
         } else {
             Metrics::new("kr_pulse", pulse.cluster_id.clone())
         };
-        let causes: Vec<_> = diagnose(&Facts {
-            no_answer,
-            is_login_failed: state.unrecorded.advice.is_login,
-            ..Facts::default()
-        })
-        .iter()
-        .map(CauseRow::from)
-        .collect();
+        let connection_facts =
+            Facts { no_answer, is_login_failed: state.unrecorded.advice.is_login, ..Facts::default() };
+        let causes: Vec<_> = diagnose(&connection_facts).iter().map(CauseRow::from).collect();
         metrics::add_causes(&mut all, &causes);
 
         all.require(is_up);
