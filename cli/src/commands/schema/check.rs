@@ -156,7 +156,7 @@ impl Item for CheckResult {
 
 published!(CheckResult, "schema check");
 
-/// Runs `kr schema check`.
+/// Runs `kr schema check`: checks the last schema against the earlier ones, or against the versions of a subject.
 pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.files.check(&args.schemas)?;
     let (new, earlier) = args.schemas.split_last().expect("the parser requires two schemas");
@@ -181,17 +181,22 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         [SchemaName::Subject(subject, Version::Latest)] => {
             let registry = context.required_registry()?;
             let has_local_imports = matches!(new.origin, Origin::File { has_local_imports: true });
+            // The registry cannot check a schema whose imports are not registered, so it does not get that source.
             let source = (!has_local_imports).then_some(&new.source);
             let check = registry.check(subject, (&schema, source), args.level).await?;
-            if check.versions.is_empty() && Path::new(subject).is_file() {
+            let is_unknown_subject = check.versions.is_empty();
+            if is_unknown_subject && Path::new(subject).is_file() {
                 let error =
                     CliError::usage(format!("there is no subject \"{subject}\", but a file with that name"));
                 return Err(error.hint(format!("to compare with the file, write ./{subject}")));
             }
-            if check.versions.is_empty() {
-                let near = similar_subject(&registry, subject).await.map(|near| format!("; {near}"));
-                context
-                    .warn(&format!("warning: there is no subject \"{subject}\"{}", near.unwrap_or_default()));
+            if is_unknown_subject {
+                let suggestion =
+                    similar_subject(&registry, subject).await.map(|similar| format!("; {similar}"));
+                context.warn(&format!(
+                    "warning: there is no subject \"{subject}\"{}",
+                    suggestion.unwrap_or_default()
+                ));
             }
             CheckResult::of_subject(&new.label, subject, check)
         }

@@ -175,6 +175,7 @@ async fn get(subject: Option<String>, context: &mut Context) -> Result<Exit, Cli
     context.show(&Report::of(vec![LevelRow { subject, level: level.name(), is_default }]))
 }
 
+/// Sets the level of a subject, or without a subject the default of the registry. A `level` of `None` removes it.
 async fn set(
     subject: Option<String>,
     level: Option<Level>,

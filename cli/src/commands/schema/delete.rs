@@ -169,7 +169,8 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let registry = context.required_registry()?;
     let mut report = Report::<SchemaDeleteRow>::default();
     let mut seen = BTreeSet::new();
-    for name in args.names.iter().filter(|name| seen.insert(*name)) {
+    let unique_names = args.names.iter().filter(|name| seen.insert(*name));
+    for name in unique_names {
         match SchemaDeleteRow::read(&registry, name, args.permanent).await {
             Ok(row) => match row.obstacle(&registry, &report.items).await {
                 Some(obstacle) => report.failures.push(obstacle),
@@ -194,6 +195,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
             match row.send(&registry).await {
                 Ok(()) => {
                     changes.extend(row.changes());
+                    // Undo data is recorded after each deletion instead of returned, so that it survives an interrupt.
                     record_completed_part(
                         context,
                         UndoData::Registry { urls: registry.urls(), changes: changes.clone() },

@@ -78,7 +78,7 @@ impl Item for SchemaRow {
 
 published!(SchemaRow, "schema list");
 
-/// Runs `kr schema list`.
+/// Runs `kr schema list`. An exact subject name lists all versions of that subject.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let pattern =
         args.subject.as_ref().map(|name| NamePattern::read(name, args.regex, args.prefix)).transpose()?;
@@ -86,7 +86,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let deleted = if args.deleted { Deleted::Included } else { Deleted::Hidden };
 
     if let Some(NamePattern::Literal(subject)) = &pattern {
-        let rows = rows_of(&registry, subject, true, deleted).await?;
+        let wants_all_versions = true;
+        let rows = rows_of(&registry, subject, wants_all_versions, deleted).await?;
         if rows.is_empty() {
             let error = CliError::failed(format!("there is no subject \"{subject}\""));
             return Err(similar_subject(&registry, subject).await.into_iter().fold(error, CliError::hint));
@@ -106,7 +107,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let mut report = Report::default();
     if !args.versions && subjects.len() > PARALLEL_SUBJECTS {
-        // The subjects that this list lacks are requested one by one.
+        // One request returns the latest versions of many subjects. Those that it lacks are requested one by one below.
         let listed = registry.latest_versions().await.unwrap_or_default();
         let mut latest: BTreeMap<_, _> =
             listed.into_iter().map(|version| (version.subject.clone(), version)).collect();
@@ -117,6 +118,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         });
     }
 
+    // At most `PARALLEL_SUBJECTS` requests run at a time.
     let mut subjects = subjects.into_iter();
     let mut running = JoinSet::new();
     loop {

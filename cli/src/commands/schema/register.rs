@@ -91,8 +91,9 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
         Registration::plan(&registry, &args.subject, (&local, &given), args.normalize).await?;
     let rows: Vec<SchemaRegisterRow> = registration.parts().iter().map(SchemaRegisterRow::of).collect();
 
-    let new: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_new).collect();
-    for index in new.iter().copied() {
+    let new_indexes: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_new).collect();
+    for index in new_indexes.iter().copied() {
+        // The file itself is the last part, after its imports.
         let is_import = index + 1 < rows.len();
         let label = if is_import {
             format!("the import {}", rows[index].subject)
@@ -102,11 +103,11 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
         check(&registry, &registration, index, &label).await?;
     }
 
-    let subjects = new.iter().map(|index| rows[*index].subject.clone()).collect();
+    let subjects = new_indexes.iter().map(|index| rows[*index].subject.clone()).collect();
     let reviewed = change::review(context, Change::RegisterSchemas(subjects).into()).await?;
     change::make(context, &reviewed, &args.change, Report::of(rows), async |context, report| {
         let mut changes = Vec::new();
-        for index in new {
+        for index in new_indexes {
             let added = registration.register(&registry, index).await?;
             let row = &mut report.items[index];
             row.version = Some(added.version);
@@ -117,6 +118,7 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
                 version: added.version,
                 id: added.id,
             });
+            // Undo data is recorded after each part instead of returned, so that it survives a later failure.
             record_completed_part(
                 context,
                 UndoData::Registry { urls: registry.urls(), changes: changes.clone() },

@@ -129,12 +129,12 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
         name => LoadedSchema::load(name, &args.files, context).await?,
     };
 
-    let lines = laid_out(source.format, &source.text);
+    let formatted = laid_out(source.format, &source.text);
     if args.text {
         // A file gets the exact text, and a terminal no control characters.
         let mut page = Page::new(false);
-        write_lines(&lines, &mut page);
-        context.io.print(if context.io.stdout_is_terminal { page.into_text() } else { lines + "\n" })?;
+        write_lines(&formatted, &mut page);
+        context.io.print(if context.io.stdout_is_terminal { page.into_text() } else { formatted + "\n" })?;
         return Ok(Exit::DONE);
     }
 
@@ -152,7 +152,7 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
         used_by: None,
         references: source.references.into_iter().map(reference).collect(),
         schema: source.text,
-        lines,
+        lines: formatted,
     };
 
     match origin {

@@ -81,7 +81,8 @@ impl FileArgs {
         Self { is_for_upload: true, ..self }
     }
 
-    /// Loads a file, or standard input for `-`, with its imports.
+    /// Loads a file, or standard input for `-`, with its imports. Also returns the schemas of `--reference`, which it
+    /// reads from the registry.
     pub async fn load(
         &self,
         path: &Path,
@@ -160,7 +161,9 @@ impl LoadedSchema {
         Self { label, origin: Origin::Version(Box::new(version)), source, local: None }
     }
 
-    /// Loads a schema. The error for a missing file mentions subjects, because those of Protobuf imports are paths.
+    /// Loads a schema from the registry or from a file.
+    ///
+    /// The error for a missing file mentions subjects, because those of Protobuf imports are paths.
     pub async fn load(name: &SchemaName, files: &FileArgs, context: &mut Context) -> Result<Self, CliError> {
         let path = match name {
             SchemaName::Id(id) => {
