@@ -136,14 +136,21 @@ struct OptionalColumns {
 }
 
 impl TopicRow {
+    /// Builds the row of a topic. Fields whose data was not requested or is unknown are `None`.
     fn of(topic: &Topic, found: &TopicData) -> Self {
         let min_isr = found.health.min_isr.get(&topic.name);
         let health: Vec<_> =
             topic.partitions.iter().map(|partition| found.health.judge(topic, partition)).collect();
-        let count = |is: fn(PartitionHealth) -> bool| health.iter().filter(|health| is(**health)).count();
+        let count =
+            |matches: fn(PartitionHealth) -> bool| health.iter().filter(|health| matches(**health)).count();
         let bytes = found.bytes.as_ref().map(|bytes| bytes.topic(topic));
         let reassignments = &found.health.reassignments;
-        let reassigning = topic.partitions.iter().map(|p| reassignments.is_reassigning(&topic.name, p));
+        // The count is unknown if the state of any partition is.
+        let reassigning: Option<usize> = topic
+            .partitions
+            .iter()
+            .map(|partition| reassignments.is_reassigning(&topic.name, partition).map(usize::from))
+            .sum();
         let activity = found.activities.as_ref().and_then(|all| all.topics.get(&topic.name));
         let last_write = activity.map(|activity| activity.last_write).unwrap_or_default();
 
@@ -161,7 +168,7 @@ impl TopicRow {
             leader_bytes: bytes.and_then(|bytes| bytes.leaders),
             replica_bytes: bytes.and_then(|bytes| bytes.replicas),
             overrides: found.overrides.as_ref().and_then(|all| all.get(&topic.name).cloned()),
-            reassigning: reassigning.map(|is_so| is_so.map(usize::from)).sum(),
+            reassigning,
             last_write_ms: if let LastWrite::At(ms) = last_write { Some(ms) } else { None },
             written: (last_write != LastWrite::Unknown).then_some(last_write != LastWrite::Never),
             groups: activity.map(|activity| activity.groups.clone()),
@@ -255,26 +262,28 @@ struct TopicData {
     activities: Option<Activities>,
 }
 
-/// Runs `kr topic list`.
+/// Runs `kr topic list`. Data that costs further requests is read only if an option or a column asks for it.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let pattern = args.pattern()?;
     let client = context.client().await?;
     let topics = client.list_topics().await?;
     let mut topics: Vec<&Topic> = topics.iter().filter(|topic| args.wants(topic, pattern.as_ref())).collect();
 
-    let health = args.health;
-    let needs_min_isr = health.needs_min_isr() || context.view.asks_for(&["under_min_isr", "at_min_isr"]);
+    let health_filter = args.health;
+    let needs_min_isr =
+        health_filter.needs_min_isr() || context.view.asks_for(&["under_min_isr", "at_min_isr"]);
     let facts = HealthFacts::look_up(&client, &topics, needs_min_isr).await;
     let mut found = TopicData { health: facts, ..TopicData::default() };
     topics.retain(|topic| {
-        let is_wanted = |partition| health.wants(found.health.judge(topic, partition));
-        health.wants_all() || topic.partitions.iter().any(is_wanted)
+        let is_wanted = |partition| health_filter.wants(found.health.judge(topic, partition));
+        health_filter.wants_all() || topic.partitions.iter().any(is_wanted)
     });
 
     if (args.overrides || context.view.asks_for(&["overrides", "configs"])) && !topics.is_empty() {
         let overrides = overrides(&client, &topics).await?;
-        topics
-            .retain(|topic| !args.overrides || overrides.get(&topic.name).is_some_and(|own| !own.is_empty()));
+        if args.overrides {
+            topics.retain(|topic| overrides.get(&topic.name).is_some_and(|own| !own.is_empty()));
+        }
         found.overrides = Some(overrides);
     }
 
@@ -302,10 +311,12 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         found.bytes = Some(bytes);
     }
 
-    if !health.wants_all() {
-        failures.extend(unconfirmed::doubts(&client).await);
-    } else {
+    // In a plain list, stale metadata is only a warning. With a health filter it is a failure, because unhealthy
+    // topics may be missing.
+    if health_filter.wants_all() {
         found.is_doubtful = warn_without_controller(&client, context).await;
+    } else {
+        failures.extend(unconfirmed::doubts(&client).await);
     }
     failures.extend(found.health.unjudged.take());
 

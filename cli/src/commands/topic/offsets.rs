@@ -144,7 +144,7 @@ pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliE
     show(args, topics, context).await
 }
 
-/// Shows the offsets of the topics that were found.
+/// Shows the offsets of the topics that were found: at each position of `--at`, or else at the start and the end.
 pub async fn show(args: &OffsetsArgs, topics: Selected, context: &mut Context) -> Result<Exit, CliError> {
     let mut report = Report::default();
     let topics: Vec<_> =
@@ -158,12 +158,13 @@ pub async fn show(args: &OffsetsArgs, topics: Selected, context: &mut Context) -
         client.offsets_now(&asked, isolation).await
     };
     let is_range = args.at.is_empty();
-    let with_start: &[TopicPartition] = if is_range { &partitions } else { &[] };
+    // Only a range needs the start offsets.
+    let needing_start: &[TopicPartition] = if is_range { &partitions } else { &[] };
 
     for wanted in args.positions()? {
         let (found, starts) = tokio::join!(
             look_up(&partitions, wanted.at, wanted.isolation),
-            look_up(with_start, OffsetSpec::Earliest, wanted.isolation)
+            look_up(needing_start, OffsetSpec::Earliest, wanted.isolation)
         );
         for (topic_partition, found) in successes(found, &mut report.failures) {
             let start = starts.get(&topic_partition).and_then(|start| start.as_ref().ok()?.offset);

@@ -116,7 +116,8 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
             .hint("list the brokers with `kr broker list`")
     })?;
 
-    let topics: BTreeSet<String> = moves.iter().map(|change| change.partition.topic.to_string()).collect();
+    let changed_topics: BTreeSet<String> =
+        moves.iter().map(|change| change.partition.topic.to_string()).collect();
     let planned = ReplicaMoves {
         moves: moves.clone(),
         how: ExecutionOptions::with(args.throttle),
@@ -124,11 +125,12 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     };
     let intent = Intent {
         action: Some(format!("give {} {}", counted(moves.len(), "partition"), counted(factor, "replica"))),
-        targets: Some(Vec::from_iter(topics)),
+        targets: Some(Vec::from_iter(changed_topics)),
         ..Change::MoveReplicas(planned).into()
     };
     let reviewed = change::review(context, intent).await?;
 
+    // Only with a throttle does the command wait for the end of the reassignments.
     let outcome = match args.throttle {
         _ if is_dry_run => "would be reassigned",
         None => "started",

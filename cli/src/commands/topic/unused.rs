@@ -14,7 +14,9 @@ use crate::commands::prelude::*;
 /// Maximum number of topics that a note names.
 const NAMED_MAX: usize = 5;
 
-/// Keeps the topics that have no sign of use within a period. Returns the reasons why others may be missing.
+/// Keeps the topics that have no sign of use within a period, and prints why quiet ones were left out.
+///
+/// Returns the reasons why others may be missing.
 pub(super) async fn select(
     client: &Client,
     topics: &mut Vec<&Topic>,
@@ -25,7 +27,7 @@ pub(super) async fn select(
     let period_ms = i64::try_from(period.as_millis()).unwrap_or(i64::MAX);
     let since_ms = Timestamp::now().as_millisecond().saturating_sub(period_ms);
     let verdicts = activity::judge(client, topics, activities, since_ms).await;
-    let with = |wanted: Verdict| -> Vec<&str> {
+    let topics_with = |wanted: Verdict| -> Vec<&str> {
         verdicts.iter().filter(|(_, verdict)| **verdict == wanted).map(|(name, _)| name.as_str()).collect()
     };
 
@@ -33,8 +35,9 @@ pub(super) async fn select(
         (Verdict::Read, "has no write in that time, but offsets of a group"),
         (Verdict::Table, "is compacted and has records, which applications may need at their start"),
     ] {
-        if let names @ [_, ..] = &with(verdict)[..] {
-            context.note(&format!("not listed, because it {reason}: {}", some_of(names)));
+        let names = topics_with(verdict);
+        if !names.is_empty() {
+            context.note(&format!("not listed, because it {reason}: {}", some_of(&names)));
         }
     }
 
@@ -47,10 +50,15 @@ pub(super) async fn select(
         ),
         (Verdict::UnknownPolicy, "cleanup.policy", "this needs the right DescribeConfigs on the topic"),
     ] {
-        if let names @ [_, ..] = &with(verdict)[..] {
+        let names = topics_with(verdict);
+        if !names.is_empty() {
             failures.push(
-                Failure::new("INCOMPLETE", "topics", format!("cannot read the {fact} of {}", some_of(names)))
-                    .hint(hint),
+                Failure::new(
+                    "INCOMPLETE",
+                    "topics",
+                    format!("cannot read the {fact} of {}", some_of(&names)),
+                )
+                .hint(hint),
             );
         }
     }

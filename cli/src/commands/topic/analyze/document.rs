@@ -123,6 +123,9 @@ pub(super) struct KeyFigures {
 }
 
 impl TopicAnalysis {
+    /// Combines the figures of the partitions with those of the sample, and computes the rates over `window`.
+    ///
+    /// The caller fills in `keys` and `has_bars`.
     pub(super) fn of(
         topic: &str,
         window: Duration,

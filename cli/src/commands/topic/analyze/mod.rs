@@ -114,7 +114,7 @@ fn leader_of(topic: &Topic, partition: &TopicPartition) -> Option<NodeId> {
 
 type Figures = BTreeMap<TopicPartition, PartitionFigures>;
 
-/// Requests the figures that need no records.
+/// Requests the figures that need no records: offsets and size of each partition, and its offsets in the last `window`.
 async fn measure_partitions(
     client: &Client,
     topic: &Topic,
@@ -123,8 +123,8 @@ async fn measure_partitions(
     context: &mut Context,
 ) -> Figures {
     let window_ms = i64::try_from(window.as_millis()).unwrap_or(i64::MAX);
-    let since = OffsetSpec::Timestamp(Timestamp::now().as_millisecond().saturating_sub(window_ms));
-    let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), since)).collect();
+    let window_start = OffsetSpec::Timestamp(Timestamp::now().as_millisecond().saturating_sub(window_ms));
+    let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), window_start)).collect();
     let topics = [topic];
     let (ends, recent, (bytes, failed)) = tokio::join!(
         Ends::of(client, partitions),
@@ -138,7 +138,8 @@ async fn measure_partitions(
 
     let figures = |partition: &TopicPartition| {
         let end = ends.ends.get(partition).copied();
-        let since = |start: Offset| u64::try_from((end? - start).max(0)).ok();
+        let offsets_since = |start: Offset| u64::try_from((end? - start).max(0)).ok();
+        // Without a record in the window, the broker returns no offset, and the count is 0.
         let first_recent = recent
             .get(partition)
             .and_then(|found| found.as_ref().ok())
@@ -146,8 +147,8 @@ async fn measure_partitions(
         PartitionFigures {
             partition: partition.partition.0,
             end_offset: end.map(|end| end.0),
-            offsets: ends.starts.get(partition).copied().and_then(since),
-            recent_offsets: first_recent.and_then(since),
+            offsets: ends.starts.get(partition).copied().and_then(offsets_since),
+            recent_offsets: first_recent.and_then(offsets_since),
             bytes: leader_of(topic, partition).and_then(|leader| bytes.get(leader, partition)),
             ..PartitionFigures::default()
         }
@@ -175,7 +176,9 @@ fn plan_sample(figures: &Figures, limit: u64) -> (Vec<ReadPlan>, u64) {
     (figures.iter().zip(&sizes).filter_map(plan).collect(), sizes.iter().sum())
 }
 
-/// Reads the sample. It includes open and aborted transactions, because these take up space too.
+/// Reads the sample, and counts the sampled records of each partition in `figures`.
+///
+/// The sample includes open and aborted transactions, because these take up space too.
 async fn read_sample(
     client: &Client,
     args: &AnalyzeArgs,
@@ -183,12 +186,12 @@ async fn read_sample(
     failures: &mut Vec<Failure>,
     context: &mut Context,
 ) -> Result<Sample, CliError> {
-    let (limit, bytes_max) = match args.limit {
+    let (offsets_max, bytes_max) = match args.limit {
         _ if args.all => (u64::MAX, u64::MAX),
         Some(limit) => (limit, u64::MAX),
         None => (DEFAULT_OFFSETS, DEFAULT_BYTES_MAX),
     };
-    let (plans, planned_offsets) = plan_sample(figures, limit);
+    let (plans, planned_offsets) = plan_sample(figures, offsets_max);
     let mut consumer = Consumer::new(
         client,
         ConsumerOptions { isolation: IsolationLevel::ReadUncommitted, ..ConsumerOptions::default() },
@@ -207,17 +210,18 @@ async fn read_sample(
             _ => continue,
         };
 
-        let before = sample.analysis.records();
+        let records_before = sample.analysis.records();
         if let Err(error) = sample.analysis.add(&chunk) {
             failures.push(Failure::of(chunk.topic_partition.to_string(), &error));
             consumer.finish(&chunk.topic_partition);
         }
         sample.offsets += chunk.next.0.abs_diff(chunk.from.0);
         if let Some(figures) = figures.get_mut(&chunk.topic_partition) {
-            figures.sampled_records += sample.analysis.records() - before;
+            figures.sampled_records += sample.analysis.records() - records_before;
         }
 
         let bytes = sample.analysis.batch_sizes.sum();
+        // The total size is unknown, so the progress bar extrapolates it from the offsets read so far.
         let expected_bytes = bytes as f64 * planned_offsets as f64 / sample.offsets.max(1) as f64;
         progress.set_total(bytes_max.min(expected_bytes as u64));
         progress.set(bytes, &mut context.io);

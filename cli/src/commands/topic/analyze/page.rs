@@ -15,6 +15,7 @@ const BAR_WIDTH: u64 = 12;
 /// Number of partitions above which only the largest are shown, unless the user asks for all.
 const PARTITIONS_MAX: usize = 24;
 
+/// Writes the summary and the partitions, and then the sizes, codecs, schema ids and keys of the sample.
 pub(super) fn write(analysis: &TopicAnalysis, page: &mut Page) {
     page.fields(summary(analysis));
     write_partitions(analysis, page);
@@ -43,12 +44,14 @@ pub(super) fn write(analysis: &TopicAnalysis, page: &mut Page) {
         page.table(&schemas);
     }
 
-    if analysis.sample.null_keys < analysis.sample.records {
+    let has_keys = analysis.sample.null_keys < analysis.sample.records;
+    if has_keys {
         page.heading("Most frequent keys");
         page.table_or(&keys(analysis), "no key stands out");
     }
 }
 
+/// Returns the fields at the top of the page: the topic, the extent of the sample, and its keys and tombstones.
 fn summary(analysis: &TopicAnalysis) -> Vec<(&'static str, String)> {
     let SampleFigures {
         records,
@@ -88,6 +91,8 @@ fn summary(analysis: &TopicAnalysis) -> Vec<(&'static str, String)> {
     fields
 }
 
+/// Writes each partition's share of the size, or of the offsets if a size is unknown. Of many partitions, only the
+/// largest are shown.
 fn write_partitions(analysis: &TopicAnalysis, page: &mut Page) {
     // Sizes need a right to the whole cluster, which many users lack.
     let has_sizes = analysis.partitions.iter().all(|partition| partition.bytes.is_some());

@@ -153,7 +153,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     let found = successes(found, &mut report.failures);
     let topics: Vec<Topic> = found.into_iter().map(|(_, topic)| topic).collect();
     let client = context.client().await?;
-    let facts = Facts::of(&client, &topics, args, &mut report.failures).await?;
+    let facts = Facts::look_up(&client, &topics, args, &mut report.failures).await?;
     report.items = describe(&topics, facts, args, &mut report.failures);
     if args.wants(Section::Partitions) {
         warn_without_controller(&client, context).await;
@@ -173,7 +173,8 @@ struct Facts {
 }
 
 impl Facts {
-    async fn of(
+    /// Requests the data for the selected sections. Groups, producers and ACLs that cannot be read are added to `failures`.
+    async fn look_up(
         client: &Client,
         topics: &[Topic],
         args: &DescribeArgs,
@@ -200,12 +201,12 @@ impl Facts {
         if args.wants(Section::Configs) {
             let targets: Vec<_> = topics.iter().map(|t| ConfigTarget::Topic(t.name.clone())).collect();
             let detail = ConfigDetail { synonyms: true, ..ConfigDetail::default() };
-            let named = |(target, configs)| match target {
+            let by_topic_name = |(target, configs)| match target {
                 ConfigTarget::Topic(name) => Some((name, configs)),
                 _ => None,
             };
             let described = client.describe_all_configs(&targets, detail).await?;
-            facts.configs = Some(described.into_iter().filter_map(named).collect());
+            facts.configs = Some(described.into_iter().filter_map(by_topic_name).collect());
         }
 
         if args.wants(Section::Groups) {
@@ -232,26 +233,30 @@ impl Facts {
     }
 }
 
+/// Splits the facts into one description per topic. Configs that could not be read are added to `failures`.
 fn describe(
     topics: &[Topic],
     mut facts: Facts,
     args: &DescribeArgs,
     failures: &mut Vec<Failure>,
 ) -> Vec<Description> {
-    let acls = facts.acls.as_deref().map(|acls| AclIndex::new(acls, true));
+    let knows_subnets = true;
+    let acls = facts.acls.as_deref().map(|acls| AclIndex::new(acls, knows_subnets));
     let mut groups: BTreeMap<String, Vec<TopicGroupRow>> = BTreeMap::new();
     for row in facts.groups.iter_mut().flat_map(std::mem::take) {
         groups.entry(row.topic.clone()).or_default().push(row);
     }
 
+    let has_default_sections = args.sections.is_empty();
     let mut described = Vec::new();
     for topic in topics {
         let configs = match facts.configs.as_mut().and_then(|all| all.remove(&topic.name)) {
             Some(Ok(configs)) => Some(configs),
-            // Producers and consumers usually lack this right. The client has recorded the gap.
-            Some(Err(error)) if args.sections.is_empty() && error.required_right().is_some() => None,
+            // Producers and consumers are usually denied the configs. The client has recorded the gap.
+            Some(Err(error)) if has_default_sections && error.required_right().is_some() => None,
             Some(Err(error)) => {
                 failures.push(Failure::of(topic.name.as_str(), &error));
+                // Without its configs, nothing is left to show of the topic.
                 if args.sections == [Section::Configs] {
                     continue;
                 }
@@ -262,7 +267,7 @@ fn describe(
 
         let is_wanted = |config: &ConfigEntry| args.all_configs || config.source == ConfigSource::Topic;
         let name: Arc<str> = topic.name.as_str().into();
-        let partition = |partition: &Partition| {
+        let partition_row = |partition: &Partition| {
             let topic_partition = TopicPartition::new(Arc::clone(&name), partition.id);
             PartitionRow::of(
                 &topic_partition,
@@ -278,7 +283,7 @@ fn describe(
             id: topic.id.map(|id| id.to_string()),
             internal: topic.is_internal,
             replication_factor: facts.reassignments.replication_factor(topic),
-            partitions: topic.partitions.iter().map(partition).collect(),
+            partitions: topic.partitions.iter().map(partition_row).collect(),
             configs: configs.map(|all| all.into_iter().filter(is_wanted).map(ConfigRow::from).collect()),
             groups: facts.groups.is_some().then(|| groups.remove(&topic.name).unwrap_or_default()),
             producers: facts.producers.as_mut().and_then(|all| all.remove(&topic.name)),

@@ -124,7 +124,9 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     context.show(&report)
 }
 
-/// Returns the partitions and positions in the options or the file.
+/// Returns the partitions to trim and the position for each, from the options or the file.
+///
+/// Topics that cannot be described are added to `failures`. An internal topic is an error without `--include-internal`.
 async fn targets(
     args: &TrimArgs,
     context: &mut Context,
@@ -147,6 +149,7 @@ async fn targets(
 
         let client = context.client().await?;
         let mut names: Vec<&str> = targets.keys().map(|partition| &*partition.topic).collect();
+        // The keys are sorted by topic, so equal names are adjacent.
         names.dedup();
         let mut missing = BTreeSet::new();
         for (name, topic) in client.describe_topics(&names).await? {
@@ -171,7 +174,9 @@ async fn targets(
     Ok(partitions.into_iter().map(|partition| (partition, target)).collect())
 }
 
-/// Converts positions to offsets. Failures are added to the list.
+/// Converts positions to offsets, and returns the planned deletion for each partition.
+///
+/// Partitions whose offsets are unknown, or that end before their position, are added to `failures` instead.
 async fn preview(
     client: &Client,
     targets: &BTreeMap<TopicPartition, Target>,
@@ -186,7 +191,7 @@ async fn preview(
             _ => None,
         })
         .collect();
-    let found = client.offsets_now(&times, kr_wire::fetch::IsolationLevel::ReadUncommitted).await;
+    let offsets_by_time = client.offsets_now(&times, kr_wire::fetch::IsolationLevel::ReadUncommitted).await;
 
     let mut rows = Vec::new();
     for (topic_partition, target) in targets {
@@ -201,8 +206,8 @@ async fn preview(
         let to = match target {
             Target::End => *end,
             Target::Offset(offset) => *offset,
-            Target::Time(_) => match found.get(topic_partition) {
-                // All records are older than the requested time.
+            Target::Time(_) => match offsets_by_time.get(topic_partition) {
+                // Without an offset, all records are older than the requested time.
                 Some(Ok(found)) => found.offset.unwrap_or(*end),
                 Some(Err(error)) => {
                     failures.push(Failure::of(topic_partition.to_string(), error));
