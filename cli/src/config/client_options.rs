@@ -12,7 +12,8 @@ use crate::error::CliError;
 use crate::process::environment::Environment;
 
 impl Config {
-    /// Returns the options for the client, with secrets resolved, and warnings about settings that are ignored.
+    /// Returns the options for the client, with secrets resolved, and warnings about settings that are ignored. May read
+    /// the password from standard input, or prompt for it.
     ///
     /// Unknown properties are not an error, because a file written for another client contains more than this one
     /// needs.
@@ -33,7 +34,11 @@ impl Config {
             let warning = set_property(&mut options, property, &providers, lookup)
                 .map_err(|error| error.hint(format!("set by {source}")))?;
             let warning = warning.map(|warning| format!("{warning}, set by {source}"));
-            warnings.extend(warning.filter(|warning| !warnings.contains(warning)));
+            if let Some(warning) = warning
+                && !warnings.contains(&warning)
+            {
+                warnings.push(warning);
+            }
         }
 
         options.set_bootstrap(&self.bootstrap.value).map_err(|error| {
@@ -58,6 +63,7 @@ impl Config {
         let unsupported = options.security.sasl().unsupported.iter();
         let unsupported: Vec<String> = unsupported.map(|what| format!("{what} is not supported")).collect();
         if let Err(error) = options.prepare_security() {
+            // An ignored setting may be the cause, so these warnings become hints.
             let failed = CliError::new(Kind::Config, error.to_string());
             let hint = kr_client::Error::from(error).hint().map(str::to_owned);
             return Err(jvm_warnings.into_iter().chain(unsupported).chain(hint).fold(failed, CliError::hint));
@@ -109,7 +115,9 @@ impl Config {
     }
 }
 
-/// Sets one property. Returns a warning if it does not have the effect that the user may expect.
+/// Sets one property, after resolving its secret references, provider variables and relative paths.
+///
+/// Returns a warning if it does not have the effect that the user may expect.
 pub(super) fn set_property(
     options: &mut Options,
     Property { key, value }: &Property,
@@ -130,11 +138,12 @@ pub(super) fn set_property(
     let expanded = providers.expand(&written, base).map_err(failed)?;
     // A password that looks like a variable must stay unchanged.
     let has_paths = !known.is_secret || key == "sasl.jaas.config";
-    let is_unlisted = providers.has_unlisted(&written);
-    let resolved = if has_paths && !is_unlisted { base.absolute(key, &expanded) } else { expanded.clone() };
+    let has_unlisted_provider = providers.has_unlisted(&written);
+    let resolved =
+        if has_paths && !has_unlisted_provider { base.absolute(key, &expanded) } else { expanded.clone() };
 
     options.set_property(key, &resolved).map_err(|mut error| {
-        // A provider may have returned a secret.
+        // A provider may have returned a secret, so the error shows the value before the expansion.
         if let OptionsError::Invalid { value, .. } | OptionsError::Unsupported { value, .. } = &mut error
             && expanded != written
             && !known.is_secret
@@ -143,5 +152,6 @@ pub(super) fn set_property(
         }
         CliError::new(Kind::Config, error.to_string())
     })?;
-    Ok(is_unlisted.then(|| format!("config.providers does not list the provider of a variable in {key}")))
+    Ok(has_unlisted_provider
+        .then(|| format!("config.providers does not list the provider of a variable in {key}")))
 }

@@ -62,6 +62,7 @@ impl<'a> ControllerListener<'a> {
             key.starts_with("sasl.")
                 && (value.value == kerberos::MECHANISM || key.starts_with("sasl.kerberos."))
         });
+        // Removes the properties that start with one of the prefixes, and appends the pairs.
         let mut replace = |prefixes: &[&str], pairs: Vec<(&str, String)>| {
             config
                 .properties
@@ -75,9 +76,9 @@ impl<'a> ControllerListener<'a> {
         let protocol = self.node.protocol(self.name).unwrap_or("PLAINTEXT").to_uppercase();
         replace(&[], vec![("security.protocol", protocol.clone())]);
         if protocol.ends_with("SSL") {
-            let wants_key =
+            let needs_client_key =
                 self.get("ssl.client.auth").is_some_and(|wanted| !wanted.eq_ignore_ascii_case("none"));
-            for group in [TRUST_STORE, HOST_CHECK].into_iter().chain(wants_key.then_some(KEY_STORE)) {
+            for group in [TRUST_STORE, HOST_CHECK].into_iter().chain(needs_client_key.then_some(KEY_STORE)) {
                 if let Some(pairs) = self.available(&group) {
                     replace(group.replaces, pairs);
                 }

@@ -36,7 +36,7 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
     let protocol = options.security.protocol();
     page.plain("security.protocol", protocol.name());
     if protocol.is_tls() {
-        tls(&mut page, options, format);
+        write_tls(&mut page, options, format);
     }
     if protocol.is_sasl() {
         match format {
@@ -163,7 +163,8 @@ pub(super) fn escaped(value: &str) -> String {
     value.chars().map(escape).collect()
 }
 
-fn tls(page: &mut Page, options: &Options, format: ExportFormat) {
+/// Writes the trusted certificates, the client key, and the checks that are turned off.
+fn write_tls(page: &mut Page, options: &Options, format: ExportFormat) {
     let tls = options.security.tls();
     let is_java = format == ExportFormat::Java;
     if let Some(trust) = &tls.trust {
@@ -186,7 +187,7 @@ fn tls(page: &mut Page, options: &Options, format: ExportFormat) {
         }
     }
 
-    key(page, options, is_java);
+    write_client_key(page, options, is_java);
     if !tls.verify_host {
         page.plain("ssl.endpoint.identification.algorithm", if is_java { "" } else { "none" });
     }
@@ -199,7 +200,8 @@ fn tls(page: &mut Page, options: &Options, format: ExportFormat) {
     }
 }
 
-fn key(page: &mut Page, options: &Options, is_java: bool) {
+/// Writes the client's certificate, key and their passwords, with the property names of Java or else of librdkafka.
+fn write_client_key(page: &mut Page, options: &Options, is_java: bool) {
     let tls = options.security.tls();
     if let Some(certificate) = &tls.certificate {
         match (&certificate.location, is_java) {
@@ -251,6 +253,7 @@ fn store_type(file: &std::path::Path) -> &'static str {
     }
 }
 
+/// Writes the SASL mechanism, its callback handlers and `sasl.jaas.config`.
 fn java_sasl(page: &mut Page, options: &Options) {
     const PACKAGE: &str = "org.apache.kafka.common.security";
     let sasl = options.security.sasl();
@@ -265,7 +268,7 @@ fn java_sasl(page: &mut Page, options: &Options) {
     }
 
     let oauth = &sasl.oauth;
-    let line = match mechanism {
+    let jaas_config = match mechanism {
         "PLAIN" => jaas::write(&format!("{PACKAGE}.plain.PlainLoginModule"), &login),
         kerberos::MECHANISM => return kerberos_login(page, &sasl.kerberos),
         aws::MECHANISM => {
@@ -301,7 +304,7 @@ fn java_sasl(page: &mut Page, options: &Options) {
         }
         _ => jaas::write(&format!("{PACKAGE}.scram.ScramLoginModule"), &login),
     };
-    page.secret("sasl.jaas.config", &line);
+    page.secret("sasl.jaas.config", &jaas_config);
 }
 
 /// Writes the service name and the login module for Kerberos, which has no secrets.
@@ -358,6 +361,7 @@ fn oauth_login(oauth: &OauthOptions) -> Vec<(String, String)> {
     login
 }
 
+/// Writes the SASL mechanism and its credentials. Logins that librdkafka does not support get a comment.
 fn librdkafka_sasl(page: &mut Page, options: &Options) {
     let sasl = options.security.sasl();
     page.plain("sasl.mechanisms", sasl.mechanism_name().unwrap_or_default());

@@ -25,7 +25,10 @@ pub fn krb5_config(environment: &Environment) -> Option<&str> {
     property(environment, "java.security.krb5.conf")
 }
 
-/// Completes the SASL settings. Returns warnings about those that cannot be used.
+/// Completes the SASL settings from `$KAFKA_OPTS` and Strimzi's variables. Returns warnings about those that cannot
+/// be used.
+///
+/// `has_login_module` is true if `sasl.jaas.config` is set, which takes precedence over a JAAS file.
 pub(super) fn apply(options: &mut Options, has_login_module: bool, environment: &Environment) -> Vec<String> {
     let mut warnings = Vec::new();
     let has_login = has_login_module || names_identity(options.security.sasl());
@@ -38,6 +41,7 @@ pub(super) fn apply(options: &mut Options, has_login_module: bool, environment: 
 
     let sasl = options.security.sasl_mut();
     if sasl.oauth.uses_strimzi() {
+        // A system property comes first, then a variable like `OAUTH_CLIENT_ID`, then one like `oauth.client.id`.
         sasl.oauth.strimzi.override_with(&|name| {
             let variable = environment.var(&name.replace('.', "_").to_ascii_uppercase());
             property(environment, name).or(variable).or(environment.var(name)).map(str::to_owned)

@@ -223,6 +223,7 @@ impl Config {
         let (store, mut warnings) = stores(global, environment, file.as_deref())?;
         let named = named_context(global, environment, &store);
         let layers = Layers { global, environment, store: &store, file: file.as_deref() };
+        // The warnings so far concern an unused project file, which does not matter if `-b` names the cluster.
         if !global.bootstrap.is_empty() {
             warnings.clear();
         }
@@ -232,9 +233,9 @@ impl Config {
         let command_config = Secret::new(command_config.unwrap_or_default());
         properties.extend(layers.properties_of_flags(command_config.expose(), &mut warnings)?);
 
-        let explicit = take_bootstrap(&mut properties);
+        let named_by_properties = take_bootstrap(&mut properties);
         let (bootstrap, entry, unusable) =
-            match layers.bootstrap(named.as_ref(), explicit.clone(), &properties) {
+            match layers.bootstrap(named.as_ref(), named_by_properties.clone(), &properties) {
                 Ok((bootstrap, entry)) => (bootstrap, entry, None),
                 Err(error) if global.context.is_some() => return Err(error),
                 Err(error) => {
@@ -243,6 +244,8 @@ impl Config {
                 }
             };
         check_servers(&bootstrap)?;
+
+        // Later properties override earlier ones, so those of a dev cluster or a context go to the front.
         if entry.is_none() {
             properties.splice(0..0, layers.properties_of_dev_cluster(&bootstrap.value));
         }
@@ -251,15 +254,16 @@ impl Config {
         let expectations =
             Arc::new(entry.as_ref().map(|(_, _, entry)| entry.expectations.clone()).unwrap_or_default());
         let color = entry.as_ref().and_then(|(_, _, entry)| entry.color);
-        let context = entry.map(|(name, source, entry)| {
+        let mut context = None;
+        if let Some((name, source, entry)) = entry {
             let value_source = ValueSource::Context { name: name.clone(), file: entry.file.clone() };
-            let weakest = entry.properties.iter().map(|(key, value)| Property {
+            let context_properties = entry.properties.iter().map(|(key, value)| Property {
                 key: key.clone(),
                 value: SourcedValue { value: value.clone(), source: value_source.clone() },
             });
-            properties.splice(0..0, weakest);
-            SourcedValue { value: ChosenContext { name, is_dev: entry.is_dev() }, source }
-        });
+            properties.splice(0..0, context_properties);
+            context = Some(SourcedValue { value: ChosenContext { name, is_dev: entry.is_dev() }, source });
+        }
 
         let mut config = Self {
             bootstrap,
@@ -272,7 +276,7 @@ impl Config {
             file,
             command_config,
             properties,
-            named_by_properties: explicit,
+            named_by_properties,
             unusable,
             timeout: global.timeout,
             password_stdin: global.sasl_password_stdin,
@@ -441,13 +445,19 @@ struct Layers<'a> {
 }
 
 impl Layers<'_> {
+    /// Returns the brokers, in the order of precedence that [`Config::load`] describes, and the context that applies.
+    ///
+    /// `named` is the context of `-c`, of `$KR_CONTEXT`, or else the current one of the file. `from_properties` is
+    /// the value of `bootstrap.servers` in the properties.
     fn bootstrap(
         &self,
         named: Option<&SourcedValue<String>>,
-        explicit: Option<SourcedValue<Vec<String>>>,
+        from_properties: Option<SourcedValue<Vec<String>>>,
         properties: &[Property],
     ) -> Result<(SourcedValue<Vec<String>>, Option<FoundContext>), CliError> {
-        let chosen = match named.filter(|name| !name.source.is_default()) {
+        // A context of `-c` or `$KR_CONTEXT` applies even if the brokers come from another source.
+        let chosen_name = named.filter(|name| !name.source.is_default());
+        let chosen = match chosen_name {
             Some(name) => self.of_context(name)?.1,
             None => None,
         };
@@ -463,11 +473,11 @@ impl Layers<'_> {
             return self.of_context(name);
         }
 
-        let (typed, of_environment) = match explicit {
+        let (of_command_line, of_environment) = match from_properties {
             Some(servers) if servers.source.is_of_command_line() => (Some(servers), None),
             other => (None, other),
         };
-        if let Some(bootstrap) = typed {
+        if let Some(bootstrap) = of_command_line {
             return Ok((bootstrap, chosen));
         }
         if let Some(bootstrap) =
@@ -477,9 +487,10 @@ impl Layers<'_> {
         }
 
         self.refuse_empty("KR_CONTEXT", "the name of a context")?;
-        if let Some(name) = named.filter(|name| !name.source.is_default()) {
+        if let Some(name) = chosen_name {
             return self.of_context(name);
         }
+        // Falling back to the current context could send a change to the wrong cluster.
         if let Some(file) = &self.global.command_config
             && self.global.bootstrap_controllers.is_empty()
         {
@@ -567,7 +578,8 @@ impl Layers<'_> {
         dev_login::properties(self.environment, brokers).into_iter().map(property).collect()
     }
 
-    /// Returns the properties in the text of `--command-config`, then those of `-X` and of the options for tunnels.
+    /// Returns the properties in the text of `--command-config`, then those of `-X` and of the options for tunnels and
+    /// services. Adds a warning for each repeated key in the file, and rejects plain secrets in `-X`.
     fn properties_of_flags(&self, text: &str, warnings: &mut Vec<String>) -> Result<Vec<Property>, CliError> {
         let mut properties = Vec::new();
         if let Some(file) = &self.global.command_config {

@@ -48,35 +48,36 @@ impl PathBase<'_> {
 /// Replaces the paths in the value of a property: the value itself, a `file:` URL, options of a login module, and the
 /// paths of config providers.
 pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) -> String {
-    let path = |text: &str| replace(Path::new(text.trim())).display().to_string();
-    let value = providers::with_paths(value, &path);
+    let replace_path = |text: &str| replace(Path::new(text.trim())).display().to_string();
+    let value = providers::with_paths(value, &replace_path);
 
     // In librdkafka, `probe` selects the authorities of the system.
-    let is_file = !matches!(value.trim(), "" | "probe") && !value.starts_with("${");
-    let is_path = match key {
+    let may_name_file = !matches!(value.trim(), "" | "probe") && !value.starts_with("${");
+    let takes_path = match key {
         // Keytabs and ticket caches may have a type, as in `FILE:/x` and `KCM:`.
         "keyTab" | "ticketCache" | "sasl.kerberos.keytab" => !value.contains(':'),
         _ if key.starts_with("oauth.") => key.ends_with(".location"),
         _ => properties::find(key).is_some_and(|property| property.is_path),
     };
-    if is_file && is_path {
-        return path(&value);
+    if may_name_file && takes_path {
+        return replace_path(&value);
     }
 
     match key {
         "sasl.oauthbearer.token.endpoint.url" => match value.trim().strip_prefix("file:") {
-            Some(file) if !file.starts_with(['/', '$']) => format!("file:{}", path(file)),
+            Some(file) if !file.starts_with(['/', '$']) => format!("file:{}", replace_path(file)),
             _ => value,
         },
         "sasl.jaas.config" => {
             let Ok(entry) = jaas::parse(&value) else { return value };
-            let option = |(name, value): &(String, String)| {
+            let replace_in_option = |(name, value): &(String, String)| {
                 let is_path = name.starts_with("ssl.")
                     || name.ends_with(".location")
                     || matches!(name.as_str(), "keyTab" | "ticketCache");
                 (name.clone(), if is_path { with_paths(name, value, replace) } else { value.clone() })
             };
-            let options: Vec<(String, String)> = entry.options.iter().map(option).collect();
+            let options: Vec<(String, String)> = entry.options.iter().map(replace_in_option).collect();
+            // An unchanged entry keeps the user's spelling.
             if options == entry.options { value } else { jaas::write(&entry.module, &options) }
         }
         _ => value,

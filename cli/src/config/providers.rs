@@ -112,6 +112,8 @@ impl<'a> Providers<'a> {
         self.0.get(format!("{PROVIDERS}.{provider}.{name}").as_str()).copied().map(str::trim)
     }
 
+    /// Returns the value of a variable from its provider: a key of a properties file, a file in a directory, or an
+    /// environment variable.
     fn lookup(&self, variable: &Variable<'_>, base: PathBase<'_>) -> Result<String, String> {
         let Variable { provider, path, key, .. } = *variable;
         let class = self.setting(provider, "class");
@@ -120,12 +122,15 @@ impl<'a> Providers<'a> {
 
         match class.rsplit('.').next() {
             Some("FileConfigProvider") => {
-                let pairs = properties::parse(&self.read(provider, &path, true)?);
+                let is_properties = true;
+                let pairs = properties::parse(&self.read(provider, &path, is_properties)?);
+                // As in Java, the last of repeated keys counts.
                 let found = pairs.into_iter().rfind(|(name, _)| name == key);
                 found.map(|(_, value)| value).ok_or_else(|| format!("{} has no key {key}", path.display()))
             }
             Some("DirectoryConfigProvider") => {
-                Ok(self.read(provider, &path.join(key), false)?.trim_end_matches('\n').to_owned())
+                let is_properties = false;
+                Ok(self.read(provider, &path.join(key), is_properties)?.trim_end_matches('\n').to_owned())
             }
             Some("EnvVarConfigProvider") => {
                 if let Some(pattern) = self.setting(provider, "param.allowlist.pattern") {

@@ -180,7 +180,9 @@ impl SecretResolver<'_> {
         }
     }
 
-    /// Returns the secret of a reference. `key` names it in errors.
+    /// Returns the secret of a reference, for which it may run a command or prompt the user.
+    ///
+    /// `key` names the secret in errors. `beside` is the directory in which a relative path starts.
     pub fn get(
         &mut self,
         reference: &SecretReference,
@@ -195,14 +197,17 @@ impl SecretResolver<'_> {
             }
             SecretReference::File { path, key: within } => {
                 let path = self.absolute(path, beside);
-                let named = |why: String| failed(format!("{}: {why}", path.display()));
+                let failed_in_file = |why: String| failed(format!("{}: {why}", path.display()));
+                // A key that starts with `/` is a JSON pointer into a document.
                 let is_properties = within.as_ref().is_some_and(|key| !key.starts_with('/'));
-                let text = property_file::read_secret_file(&path, is_properties).map_err(named)?;
+                let text = property_file::read_secret_file(&path, is_properties).map_err(failed_in_file)?;
                 let value = match within {
                     None => Some(without_line_end(&text).to_owned()),
-                    Some(within) => within_file(&path, &text, within).map_err(named)?,
+                    Some(within) => within_file(&path, &text, within).map_err(failed_in_file)?,
                 };
-                value.ok_or_else(|| named(format!("{} is missing", within.as_deref().unwrap_or("value"))))
+                value.ok_or_else(|| {
+                    failed_in_file(format!("{} is missing", within.as_deref().unwrap_or("value")))
+                })
             }
             SecretReference::Command(command) => {
                 let mut shell = std::process::Command::new("sh");

@@ -69,9 +69,12 @@ impl Config {
         let Some(url) = self.service_url(service) else { return Ok(Vec::new()) };
 
         // The login that is stored with one server must not go to another.
-        let is_replaced = |source: &ValueSource| {
-            self.service_urls(service).any(|other| other.source == *source && other.value != url.value)
-                && (is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned()))
+        let is_for_other_server = |source: &ValueSource| {
+            let names_other_url =
+                self.service_urls(service).any(|other| other.source == *source && other.value != url.value);
+            let is_stored =
+                is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned());
+            names_other_url && is_stored
         };
 
         // A user and password replace the token of a source with lower precedence, and the other way round.
@@ -83,9 +86,10 @@ impl Config {
         };
 
         let applies = |(index, Property { key, value }): &(usize, &Property)| match key.as_str() {
+            // Of several URL properties, only the selected one applies.
             key if key == service.url_property() => std::ptr::eq(value, url),
             key if selects_login(service, key) && is_overridden(*index, &value.source) => false,
-            key if service.has_login_property(key) => !is_replaced(&value.source),
+            key if service.has_login_property(key) => !is_for_other_server(&value.source),
             key => Service::of_property(key) == Some(service),
         };
 
@@ -98,6 +102,7 @@ impl Config {
             warnings.extend(warning.map(|warning| format!("{warning}, set by {source}")));
         }
 
+        // Only a service that was configured together with the brokers may get their login.
         options.service_mut(service).is_of_cluster =
             url.source == self.bootstrap.source || is_of_context(&url.source);
         Ok(warnings)

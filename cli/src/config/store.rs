@@ -280,7 +280,7 @@ impl Store {
         if let Some(item) = document.get("contexts") {
             let table = item.as_table_like().ok_or("`contexts` is not a table")?;
             for (name, item) in table.iter() {
-                let entry = entry(item).map_err(|why| format!("context \"{name}\": {why}"))?;
+                let entry = parse_entry(item).map_err(|why| format!("context \"{name}\": {why}"))?;
                 contexts.insert(name.to_owned(), entry);
             }
         }
@@ -345,7 +345,8 @@ impl Store {
     }
 }
 
-fn entry(item: &Item) -> Result<ContextEntry, String> {
+/// Parses the table of one context. Unknown keys and missing `bootstrap_servers` are errors.
+fn parse_entry(item: &Item) -> Result<ContextEntry, String> {
     let table = item.as_table_like().ok_or("is not a table")?;
     let mut entry = ContextEntry::default();
     for (key, item) in table.iter() {
@@ -373,9 +374,11 @@ fn entry(item: &Item) -> Result<ContextEntry, String> {
                 }
             }
             "max_blast" => {
-                let most =
-                    item.as_integer().and_then(|most| usize::try_from(most).ok()).filter(|most| *most > 0);
-                entry.safety.max_blast = Some(most.ok_or("`max_blast` must be a positive number")?);
+                let limit = item
+                    .as_integer()
+                    .and_then(|limit| usize::try_from(limit).ok())
+                    .filter(|limit| *limit > 0);
+                entry.safety.max_blast = Some(limit.ok_or("`max_blast` must be a positive number")?);
             }
             "color" => {
                 let color = item.as_str().and_then(Color::named);

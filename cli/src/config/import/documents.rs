@@ -87,9 +87,10 @@ pub fn rpk(document: &Value, root: &str) -> Vec<ImportedContext> {
     named_elements(document, root, "profiles").into_iter().map(one).collect()
 }
 
-/// Reads `seed_brokers, tls, sasl` at the top level or in `profiles.NAME`, and `current_profile`.
+/// Reads the contexts in a kcl file: `seed_brokers, tls, sasl` at the top level or in `profiles.NAME`, and
+/// `current_profile`. `root` is the JSON pointer to the document.
 pub fn kcl(document: &Value, root: &str) -> Vec<ImportedContext> {
-    let read = |entry: &Value, pointer: &str| {
+    let read_cluster = |entry: &Value, pointer: &str| {
         let mut cluster =
             ClusterEntry::new(entry, pointer).ignoring_case().without(&["profiles", "current_profile"]);
         cluster.imported.servers = cluster.list("seed_brokers");
@@ -114,12 +115,13 @@ pub fn kcl(document: &Value, root: &str) -> Vec<ImportedContext> {
     let read_profile = |(name, entry): (&String, &Value)| ImportedContext {
         is_current: current.as_ref() == Some(name),
         name: Some(name.clone()),
-        ..read(entry, &child(&child(root, "profiles"), name))
+        ..read_cluster(entry, &child(&child(root, "profiles"), name))
     };
     let mut found: Vec<ImportedContext> =
         document["profiles"].as_object().into_iter().flatten().map(read_profile).collect();
     if any_case(document, "seed_brokers").is_some() {
-        found.push(ImportedContext { is_current: found.is_empty(), ..read(document, root) });
+        // The cluster at the top level is the current one only if there are no profiles.
+        found.push(ImportedContext { is_current: found.is_empty(), ..read_cluster(document, root) });
     }
     found
 }

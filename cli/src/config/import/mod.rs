@@ -103,9 +103,11 @@ pub fn read(
 
     let failed =
         |why: String| CliError::new(Kind::Config, format!("cannot import {}: {why}", file.display()));
-    let text = property_file::read_secret_file(file, false).map_err(failed)?;
+    let is_properties = false;
+    let text = property_file::read_secret_file(file, is_properties).map_err(failed)?;
     let mut found = Vec::new();
     for (index, document) in secrets::documents(file, &text).map_err(failed)?.iter().enumerate() {
+        // A YAML file may hold several documents. References to secrets name all but the first by their index.
         let pointer = if index == 0 { String::new() } else { format!("/{index}") };
         found.extend(read_document(document, &pointer));
     }
@@ -148,7 +150,8 @@ impl SecretDestination {
     }
 }
 
-/// Returns the properties of a context with references to its secrets. If separate files were requested, writes them.
+/// Returns the properties of a context with references to its secrets. If separate files were requested, writes them,
+/// except in a dry run.
 pub fn place_secrets(
     imported: &ImportedContext,
     name: &str,
@@ -170,8 +173,8 @@ pub fn place_secrets(
             }
             (SecretDestination::Directory(dir), _) => {
                 let file = dir.join(secret_file(name, key));
-                // Other properties can refer only to a key of a properties file.
-                let (content, within) = if properties::is_secret(key) {
+                // Only a secret property can refer to a whole file. Others can refer only to a key of a properties file.
+                let (content, fragment) = if properties::is_secret(key) {
                     (secret.value.clone(), String::new())
                 } else {
                     (format!("{key}={}\n", super::export::escaped(&secret.value)), format!("#{key}"))
@@ -180,7 +183,7 @@ pub fn place_secrets(
                 if !is_dry_run {
                     secrets::store(&file, &content)?;
                 }
-                format!("file:{}{within}", file.canonicalize().unwrap_or(file).display())
+                format!("file:{}{fragment}", file.canonicalize().unwrap_or(file).display())
             }
         };
         properties.push((secret.property.clone(), reference));

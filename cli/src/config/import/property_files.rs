@@ -8,29 +8,32 @@ use crate::config::property_file::{self, Syntax};
 use crate::config::secrets::{self, SecretReference};
 use crate::config::{providers, split};
 
-/// Reads the cluster in the file. Properties without an effect are left out, because they may be secrets of others.
+/// Reads the cluster in the file, and separates plain secrets from the other properties.
+///
+/// Properties without an effect are left out, because they may be secrets of others.
 pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
     let mut imported = ImportedContext { is_current: true, ..ImportedContext::default() };
     let (pairs, repeated) = property_file::last_values(syntax.parse(text));
     imported.notes = repeated;
 
     // A reference to the file is resolved in the syntax that its names indicate.
-    let referenced = property_file::parse(text);
+    let pairs_via_reference = property_file::parse(text);
     let mut ignored = Vec::new();
     for (key, value) in pairs {
         let has_effect = properties::find(&key).is_some_and(properties::Property::has_effect);
-        let is_literal = secrets::is_literal(&key, &value);
+        let is_plain_secret = secrets::is_literal(&key, &value);
         if matches!(key.as_str(), "bootstrap.servers" | "metadata.broker.list") {
             imported.servers = split(&base.absolute(&key, &value));
-        } else if providers::is_setting(&key) && !is_literal {
+        } else if providers::is_setting(&key) && !is_plain_secret {
             imported.set(&key, value);
         } else if !has_effect {
             ignored.push(property_file::shown_key(&key, &value).to_owned());
-        } else if is_literal {
+        } else if is_plain_secret {
+            // The secret can stay in the file only if a reference yields the same value and the same paths.
             let absolute = base.absolute(&key, &value);
-            let needs_copy = absolute != with_paths(&key, &value, &|path| base.locate_beside(path))
-                || !referenced.iter().any(|pair| pair.0 == key && pair.1 == value);
-            let location = (!needs_copy).then(|| key.clone());
+            let has_same_paths = absolute == with_paths(&key, &value, &|path| base.locate_beside(path));
+            let has_same_value = pairs_via_reference.iter().any(|pair| pair.0 == key && pair.1 == value);
+            let location = (has_same_paths && has_same_value).then(|| key.clone());
             imported.secrets.push(FoundSecret { property: key, value: absolute, location });
         } else {
             let value = SecretReference::with_paths(&key, &value, &|path| base.locate_beside(path));
