@@ -44,7 +44,7 @@ impl ListedAcl {
     }
 }
 
-/// Runs `kafka-acls`.
+/// Runs `kafka-acls`: translates its options to a line of `kr acl`, and runs that once for each entry to add or remove.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     options.rename("authorizer-properties", "zookeeper");
@@ -65,6 +65,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         return list(call, &words(&line)).await;
     }
 
+    // Kafka's script has no lockout check, and asks only before a removal.
     line.push("--unsafe".to_owned());
     if options.flag("force") || action == "add" {
         line.push("--yes".to_owned());
@@ -82,8 +83,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     for entry in entries {
         let acls: Vec<ListedAcl> = call.items(&[words(&line), words(&entry)].concat()).await?;
         if action == "add" {
-            let (old, new): (Vec<_>, Vec<_>) = acls.iter().partition(|acl| acl.existed == Some(true));
-            for acl in old {
+            let (existing, new): (Vec<_>, Vec<_>) = acls.iter().partition(|acl| acl.existed == Some(true));
+            for acl in existing {
                 call.print_escaped(&format!(
                     "Acl (pattern={}, entry={}) already exists.",
                     acl.resource(),

@@ -65,14 +65,16 @@ impl Call {
         self.wait_for_broker(timeout.map_or(API_TIMEOUT, Duration::from_millis)).await
     }
 
-    /// Takes the options for the connection, which must be the last ones.
+    /// Takes the options for the connection, and loads the configuration that they select.
+    ///
+    /// All other options must have been taken before, because any that is left is an error.
     pub(super) fn select_cluster(&mut self) -> Result<(), CliError> {
         let options = &mut self.options;
+        let with_host = |address: String| {
+            if address.starts_with(':') { format!("localhost{address}") } else { address }
+        };
         let addresses = |list: Option<String>| -> Vec<String> {
-            let complete = |address: String| {
-                if address.starts_with(':') { format!("localhost{address}") } else { address }
-            };
-            split(&list.unwrap_or_default()).into_iter().map(complete).collect()
+            split(&list.unwrap_or_default()).into_iter().map(with_host).collect()
         };
         let global = GlobalArgs {
             bootstrap: addresses(options.value("bootstrap-server broker-list b")?),
@@ -89,8 +91,9 @@ impl Call {
 
         let config = Config::load(&global, &self.context.environment)?;
         // In the container of the broker, ZooKeeper stands for the cluster of that container.
-        let is_own = has_zookeeper && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev);
-        if !has_address && !is_own {
+        let means_own_cluster =
+            has_zookeeper && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev);
+        if !has_address && !means_own_cluster {
             let error = options.missing("the address of a broker");
             return Err(error.hint("use --bootstrap-server HOST:PORT; the cluster has no ZooKeeper"));
         }

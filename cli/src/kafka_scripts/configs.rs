@@ -33,7 +33,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let deleted =
         options.values("delete-config").iter().flat_map(|keys| crate::config::split(keys)).collect();
     let edits = ConfigEdits { added, deleted };
-    let (done, entity) = match &name {
+    let (description, entity) = match &name {
         _ if edits.added.is_empty() && edits.deleted.is_empty() => {
             return Err(options.missing("--add-config or --delete-config").into());
         }
@@ -50,7 +50,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         call.connect().await?;
         edits.apply(call, "config", &["--", &entity]).await?;
     }
-    call.print(&format!("Completed updating {done}."))
+    call.print(&format!("Completed updating {description}."))
 }
 
 fn entity(options: &mut ScriptOptions) -> Result<(&'static str, EntityName), CliError> {
@@ -78,6 +78,7 @@ fn entity(options: &mut ScriptOptions) -> Result<(&'static str, EntityName), Cli
     })
 }
 
+/// Prints the configs that are set on the selected entities themselves, or with `--all` every config.
 async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), ScriptError> {
     let shows_all = call.options.flag("all");
     call.connect().await?;

@@ -52,19 +52,21 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let partition = options.number("partition")?;
     let start = start(options, partition.is_some())?;
 
-    let keys = [
+    // An option comes first, then a client property on the command line, then the configuration, which `connect` loads.
+    let from_options = [
         ("group.id", options.value("group")?),
         ("isolation.level", options.value("isolation-level")?),
         ("auto.offset.reset", None),
         ("enable.auto.commit", None),
     ];
-    let given = keys.map(|(key, value)| (key, value.or(options.property(CLIENT_PROPERTY, key))));
+    let from_command_line =
+        from_options.map(|(key, value)| (key, value.or(options.property(CLIENT_PROPERTY, key))));
     call.connect().await?;
-    let [group, isolation, reset, commits] =
-        given.map(|(key, value)| value.or(call.property(key).map(str::to_owned)));
+    let [group, isolation, offset_reset, auto_commit] =
+        from_command_line.map(|(key, value)| value.or(call.property(key).map(str::to_owned)));
 
     let default_start =
-        if reset.as_deref() == Some("earliest") { StartAt::Earliest } else { StartAt::Latest };
+        if offset_reset.as_deref() == Some("earliest") { StartAt::Earliest } else { StartAt::Latest };
     let start = start.unwrap_or(default_start);
     let isolation = match isolation.as_deref() {
         None | Some("read_uncommitted") => IsolationLevel::ReadUncommitted,
@@ -99,7 +101,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         (Some(group), None) => {
             let options = GroupOptions::new(group, topics.into_iter().map(Arc::from).collect());
             let options = GroupOptions { start, to_the_end: false, consumer, ..options };
-            reading.in_group(call, options, commits.as_deref() != Some("false")).await
+            let commits = auto_commit.as_deref() != Some("false");
+            reading.in_group(call, options, commits).await
         }
         (None, _) => {
             let consumer = assigned_consumer(call, &topics, partition, start, consumer).await?;
@@ -206,6 +209,8 @@ impl Reading {
         .await
     }
 
+    /// Joins the group, prints records until the call ends, and leaves. With `commits`, commits the positions after
+    /// each event and before it leaves.
     async fn in_group(
         &mut self,
         call: &mut Call,
@@ -237,6 +242,7 @@ impl Reading {
         }
         let leaving = async { member.commit(&self.positions).await.and(member.leave().await) };
         if outcome.is_err() {
+            // After an error or an interrupt, leaving gets only a short time, and its result is ignored.
             signals::leave(leaving).await;
             return outcome;
         }

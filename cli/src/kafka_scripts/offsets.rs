@@ -24,9 +24,10 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         Some("-2" | "earliest") => "earliest".to_owned(),
         Some("-3" | "max-timestamp") => "max-timestamp".to_owned(),
         Some(text) => {
-            match text.parse().ok().filter(|millis| *millis >= 0).map(jiff::Timestamp::from_millisecond) {
-                Some(Ok(time)) => time.to_string(),
-                _ => return Err(options.unsupported(&format!("--time {text}")).into()),
+            let millis = text.parse::<i64>().ok().filter(|millis| *millis >= 0);
+            match millis.and_then(|millis| jiff::Timestamp::from_millisecond(millis).ok()) {
+                Some(time) => time.to_string(),
+                None => return Err(options.unsupported(&format!("--time {text}")).into()),
             }
         }
     };

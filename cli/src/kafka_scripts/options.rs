@@ -49,19 +49,19 @@ impl ScriptOptions {
                 word.split_once('=').map_or((&*word, None), |(name, value)| (name, Some(value)));
             let option =
                 find(known, typed.trim_start_matches('-')).ok_or_else(|| options.unsupported(typed))?;
-            options.given.push(match (option.strip_suffix('='), attached) {
-                (Some(name), _) => {
-                    let value = attached.map(str::to_owned).or_else(|| words.next());
-                    (name, value.ok_or_else(|| CliError::usage(format!("{typed} needs a value")))?)
-                }
-                _ if option.ends_with('?') => {
-                    let value =
-                        attached.map(str::to_owned).or_else(|| words.next_if(|next| !next.starts_with('-')));
-                    (option.trim_end_matches('?'), value.unwrap_or_default())
-                }
-                (None, None) => (option, String::new()),
-                (None, Some(_)) => return Err(CliError::usage(format!("{typed} takes no value"))),
-            });
+            let name_and_value = if let Some(name) = option.strip_suffix('=') {
+                let value = attached.map(str::to_owned).or_else(|| words.next());
+                (name, value.ok_or_else(|| CliError::usage(format!("{typed} needs a value")))?)
+            } else if option.ends_with('?') {
+                let value =
+                    attached.map(str::to_owned).or_else(|| words.next_if(|next| !next.starts_with('-')));
+                (option.trim_end_matches('?'), value.unwrap_or_default())
+            } else if attached.is_some() {
+                return Err(CliError::usage(format!("{typed} takes no value")));
+            } else {
+                (option, String::new())
+            };
+            options.given.push(name_and_value);
         }
         Ok(options)
     }

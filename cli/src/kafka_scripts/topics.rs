@@ -166,6 +166,10 @@ async fn describe(call: &mut Call) -> Result<(), ScriptError> {
         .try_for_each(|line| call.print(&line))
 }
 
+/// Returns the lines that `--describe` prints for a topic: its summary and its partitions.
+///
+/// With filters, only the partitions that match one of them are printed. With `only_overrides`, only the summary is
+/// printed, and only if the topic has configs that are not defaults.
 fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrides: bool) -> Vec<String> {
     let DescribedTopic { name, replication_factor, partitions, .. } = topic;
     let configs = topic.configs.iter().flatten().filter(|config| config.source != "default");
@@ -179,7 +183,7 @@ fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrid
         configs.join(",")
     );
 
-    let known = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
+    let joined_if_known = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
     let row = |partition: &DescribedPartition| {
         format!(
             "\tTopic: {name}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}\tElr: {}\tLastKnownElr: {}",
@@ -187,8 +191,8 @@ fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrid
             partition.leader.map_or_else(|| "none".to_owned(), |id| id.to_string()),
             joined(&partition.replicas),
             joined(&partition.isr),
-            known(&partition.eligible_leader_replicas),
-            known(&partition.last_known_eligible),
+            joined_if_known(&partition.eligible_leader_replicas),
+            joined_if_known(&partition.last_known_eligible),
         )
     };
 

@@ -97,6 +97,8 @@ pub(super) async fn alter(
     edits.apply(call, "quota", &[&entity, "--"]).await
 }
 
+/// Sets and deletes the SCRAM credentials of a user. In a broker's container whose cluster does not run yet, stores new
+/// credentials for its start instead.
 async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> Result<(), ScriptError> {
     let parse = |(mechanism, fields): &(String, String)| {
         ScramFields::parse(&call.options, mechanism, fields, Some(name))
@@ -104,14 +106,14 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
     let credentials = edits.added.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
 
     // In ZooKeeper mode, a broker's container can create users before it starts the broker.
-    let is_broker = call
+    let is_broker_container = call
         .context
         .environment
         .variables()
         .any(|(name, _)| name.starts_with("KAFKA_") && name.ends_with("_LISTENERS"));
     let is_running =
         root(&call.context).is_ok_and(|root| ClusterDir::all(&root).iter().any(ClusterDir::is_running));
-    if is_broker && !is_running && edits.deleted.is_empty() && call.options.flag("zookeeper") {
+    if is_broker_container && !is_running && edits.deleted.is_empty() && call.options.flag("zookeeper") {
         call.options.finish()?;
         call.context.note("the user is created when this container starts a new cluster");
         return Ok(edit_format(&call.context, |format| {
@@ -121,6 +123,7 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
 
     call.connect().await?;
     for ScramFields { hash, password, iterations, .. } in credentials {
+        // `kr user set` accepts no password as an argument.
         call.context.io.stdin = Some(Box::new(Cursor::new(password)));
         let mechanism = format!("--mechanism={}", hash.mechanism().name().to_lowercase());
         let iterations = format!("--iterations={iterations}");
@@ -140,6 +143,7 @@ pub(super) async fn describe(call: &mut Call, kind: &str, selected: &EntityName)
     let label = if kind == "user" { "user-principal" } else { "client-id" };
     let mut quotas: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for ListedQuota { entity, key, value } in call.items(&["quota", "list"]).await? {
+        // Quotas for a combination of user and client have two parts, and are left out.
         if let [QuotaEntityPart { r#type, name }] = &entity[..]
             && r#type.starts_with(kind)
             && selected.selects(name.as_deref())
