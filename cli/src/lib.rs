@@ -57,6 +57,8 @@ pub const PROGRAM: Program = Program { tree: tree::full, run_line, run_nested };
 /// Runs one command until it ends. All its output has been written when this function returns.
 pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, mut io: Io) -> Exit {
     let args: Vec<OsString> = args.into_iter().collect();
+
+    // Kafka's scripts, shell completion and `--output-schema` are handled before the line is parsed.
     if let Some(script) = args.first().and_then(|program| kafka_scripts::Script::named(program)) {
         return script.run(&args[1..], PROGRAM, environment, io);
     }
@@ -76,18 +78,22 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
         Ok(parsed) => parsed,
         Err(error) => return finish_parse(&error, &args, &mut io),
     };
+
+    // The time zone applies until this guard is dropped.
     let _zone = zone::choose(cli.global.utc);
     // A fixture must start whatever the user has configured.
-    let isolated = (args::innermost(&matches).0 == "dev fixture start").then(Environment::default);
-    let config = match Config::load(&cli.global, isolated.as_ref().unwrap_or(&environment)) {
+    let empty_environment = (args::innermost(&matches).0 == "dev fixture start").then(Environment::default);
+    let config = match Config::load(&cli.global, empty_environment.as_ref().unwrap_or(&environment)) {
         Ok(config) => config,
         Err(mut error) => {
+            // The user may have meant an option of another tool, so the translation is the first hint.
             if has_foreign_value(&cli.global) {
                 error.hints.splice(0..0, Guess::of(&tree::full(), &typed_words(&args)).hints());
             }
             return error::report(error, &mut io);
         }
     };
+
     let mut context = Context::new(PROGRAM, cli.global, config, environment, io);
     context.view = ViewOptions::of(&matches);
     if selects_nothing {
@@ -168,6 +174,7 @@ fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Ex
         Ok(exit) => exit,
         Err(error) => {
             if !context.has_shown {
+                // A script that asked for JSON gets a document even if the command printed none.
                 show_failure(&error, matches, &mut context);
             }
             context.report_error(&error)

@@ -197,17 +197,18 @@ impl Context {
 
     /// Returns a client for controllers with these addresses. `properties` is a file with settings for their listeners,
     /// if these differ from those of the brokers: client properties, or the `server.properties` of a node. The client does
-    /// not connect yet.
+    /// not connect yet, and is read-only.
     pub fn client_at(
         &mut self,
         controllers: &[String],
         properties: Option<&Path>,
     ) -> Result<Client, CliError> {
         // A pipe can be read only once, and is taken for client properties.
-        let node = properties
+        let server_properties = properties
             .filter(|file| file.is_file())
             .and_then(|file| SettingsFile::read(file).and_then(Properties::of_file).ok());
-        let listener = node.as_ref().and_then(|node| ControllerListener::of(node, &self.environment));
+        let listener =
+            server_properties.as_ref().and_then(|node| ControllerListener::of(node, &self.environment));
         let config = match (properties, listener) {
             (None, _) => self.config.clone(),
             (Some(file), Some(listener)) => {
@@ -215,6 +216,7 @@ impl Context {
                 listener.apply(&mut config, file);
                 config
             }
+            // The file names no controller listener, so it holds client properties.
             (Some(file), None) => {
                 let global = GlobalArgs {
                     command_config: Some(file.to_owned()),
@@ -230,7 +232,8 @@ impl Context {
             CliError::usage(error.to_string()).hint("the address was set by --controllers")
         })?;
         options.controllers = true;
-        options.guard = Arc::new(Guard::strict(true));
+        let is_read_only = true;
+        options.guard = Arc::new(Guard::strict(is_read_only));
         Ok(Client::unconnected(options)?)
     }
 
@@ -386,9 +389,13 @@ impl Context {
         Ok(Exit::of(report))
     }
 
+    /// Prints a report, or `metrics` in its place, and then the warnings, gaps in the data, failures and undo hints.
+    ///
+    /// With `--watch -o jsonl`, the items are collected instead of printed.
     fn show_contents(&mut self, report: AnyReport<'_>, metrics: Option<Metrics>) -> Result<(), CliError> {
         self.has_shown = true;
         self.collect_incomplete();
+        // A gap that a failure already explains is not reported a second time.
         let is_explained = |gap: &Incomplete| report.failures.iter().any(|f| gap.is_explained_by(&f.message));
         self.incomplete.retain(|(gap, _)| !is_explained(gap));
         let incomplete: Vec<Incomplete> = self.incomplete.iter().map(|(gap, _)| gap.clone()).collect();

@@ -45,6 +45,7 @@ pub(crate) async fn names(outcome: Result<Exit, CliError>, context: &mut Context
     }
 }
 
+/// Returns hints for unknown topics and groups, with the most similar names in the cluster. Ignores failed requests.
 async fn proposals(unknown: &[ResourceName], context: &mut Context) -> Vec<String> {
     let Ok(client) = context.client().await else { return Vec::new() };
 

@@ -61,7 +61,7 @@ fn sort_tables(
     if has_sorted || fields.items.is_empty() { Ok(()) } else { Err(unknown(page, name, fields)) }
 }
 
-/// Keeps only the requested columns of the tables that have them, and the headings. Other text is removed.
+/// Reduces a page to the requested columns. Fails for a name that is neither a column nor a field of the items.
 fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), CliError> {
     if fields.items.is_empty() {
         return Ok(());
@@ -73,9 +73,10 @@ fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), 
         }
     }
 
-    let has_rows = |table: &Table| table.len() == fields.items.len();
+    // A table with one row per item can take missing columns from the fields, and then becomes the whole page.
+    let has_row_per_item = |table: &Table| table.len() == fields.items.len();
     let main = tables(page).position(|table| {
-        has_rows(table)
+        has_row_per_item(table)
             && names.iter().all(|name| table.column(name).is_some() || fields.find(name).is_some())
     });
     if let Some(main) = main {
@@ -86,11 +87,13 @@ fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), 
         return Ok(());
     }
 
-    if !tables(page).any(|table| names.iter().any(|name| table.column(name).is_some())) {
+    let are_only_fields = !tables(page).any(|table| names.iter().any(|name| table.column(name).is_some()));
+    if are_only_fields {
         page.parts = vec![PagePart::Table(fields_table(names, fields))];
         return Ok(());
     }
 
+    // Otherwise each table keeps the requested columns that it has. Headings stay, and other text is removed.
     page.parts.retain_mut(|part| match part {
         PagePart::Heading(_) => true,
         PagePart::Text(_) | PagePart::Gap => false,

@@ -129,6 +129,7 @@ impl TypedValueParser for FormatArgParser {
                     None => Ok(form),
                 }
             }
+            // Plain formats, and clap's own error for everything else.
             _ => EnumValueParser::<Format>::new()
                 .parse_ref(command, arg, value)
                 .map(|format| FormatArg { format, text: String::new() }),

@@ -40,6 +40,7 @@ pub(crate) fn render(
     match view.format {
         Format::Table | Format::Wide => page(report, view, destination).map(String::into_bytes),
         Format::Name => Ok(name_lines(report.items, view)?.into_bytes()),
+        // Without columns or an order, the items are serialised directly.
         Format::Json if view.columns.is_empty() && view.sort.is_none() => {
             let bulk = report.items.bulk_document(&report, destination.context);
             bulk.unwrap_or_else(|| json::document(&report, report.items, destination.context))
@@ -182,14 +183,15 @@ fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
         out.write_str(&escape(&shown)).map_err(minijinja::Error::from)
     });
 
-    let wrong = |error: minijinja::Error| {
+    let invalid_template = |error: minijinja::Error| {
         CliError::usage(format!("-o template={text}: {error}"))
             .hint(format!("available fields: {}", fields.names.join(", ")))
     };
-    let template = environment.template_from_str(text).map_err(wrong)?;
+    let template = environment.template_from_str(text).map_err(invalid_template)?;
 
     let mut printed = TemplateOutput::default();
     for item in &fields.items {
+        // The limit on the output counts from the start of each item.
         printed.item_start = printed.bytes.len();
         template.render_captured_to(minijinja::value::Serde(item), &mut printed).map_err(|error| {
             let limit = TEMPLATE_MAX_BYTES >> 20;
@@ -200,7 +202,7 @@ fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
                 minijinja::ErrorKind::OutOfFuel => CliError::usage(format!(
                     "-o template runs too long: the limit is {TEMPLATE_MAX_STEPS} steps per item"
                 )),
-                _ => wrong(error),
+                _ => invalid_template(error),
             }
         })?;
         if !printed.bytes.ends_with(b"\n") {

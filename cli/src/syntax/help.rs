@@ -68,6 +68,8 @@ pub(crate) fn shared_options() -> String {
 }
 
 /// Returns the help of the command that a line names, for a terminal with this number of columns.
+///
+/// `--help` selects the long texts. Otherwise the page is short, and only names the rare options.
 pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
     let SplitLine { command, path, .. } = SplitLine::of(root, words);
     let is_long = words.iter().any(|word| word == "--help");
@@ -79,6 +81,7 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
     let omitted = if is_long { Vec::new() } else { rare_options(command, &examples) };
     let footer = footer(command, &omitted);
 
+    // Of the global options, `-b` and `-c` are added to the copy of the command, unless it already has them.
     let is_new = |global: &&Arg| command.get_arguments().all(|own| own.get_id() != global.get_id());
     let globals =
         root.get_arguments().filter(|arg| matches!(arg.get_short(), Some('b' | 'c'))).filter(is_new);

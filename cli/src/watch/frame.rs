@@ -27,7 +27,8 @@ pub(super) struct Screen {
 }
 
 impl Screen {
-    /// Returns the text that draws a new run over the previous one.
+    /// Returns the text that draws a new run over the previous one, with changed lines marked. Remembers the run for
+    /// the next comparison.
     pub(super) fn draw(&mut self, title: &str, text: &str, size: Option<Size>, coloured: bool) -> String {
         const CLEAR_REST_OF_LINE: &str = "\u{1b}[K";
         const CLEAR_REST_OF_SCREEN: &str = "\u{1b}[J";
@@ -45,10 +46,10 @@ impl Screen {
         }
 
         // The cursor needs its own row below the output.
-        let most = usize::from(size.rows).saturating_sub(1).max(2);
-        if rows.len() > most {
-            let hidden = rows.len() - (most - 1);
-            rows.truncate(most - 1);
+        let rows_max = usize::from(size.rows).saturating_sub(1).max(2);
+        if rows.len() > rows_max {
+            let hidden = rows.len() - (rows_max - 1);
+            rows.truncate(rows_max - 1);
             rows.push(format!("{SAME}… {hidden} more lines"));
         }
 
@@ -74,36 +75,38 @@ impl Screen {
 /// Returns the line with a mark if it changed. If colours are enabled, its changed cells are shown in reverse.
 ///
 /// The line is compared with an equal line of the previous run or, if there is none, with one that has the same first
-/// cell.
-fn marked(line: &str, left: &mut [Option<&String>], coloured: bool) -> String {
+/// cell. `unmatched` has the lines of the previous run, and loses the one that is used.
+fn marked(line: &str, unmatched: &mut [Option<&String>], coloured: bool) -> String {
     const REVERSE_ON: &str = "\u{1b}[7m";
     const REVERSE_OFF: &str = "\u{1b}[27m";
 
     let bare = strip_ansi_codes(line);
-    let same = left.iter_mut().find(|old| old.is_some_and(|old| *old == bare));
+    let same = unmatched.iter_mut().find(|old| old.is_some_and(|old| *old == bare));
     if let Some(old) = same {
         *old = None;
         return format!("{SAME}{line}");
     }
 
-    let own = cells(&bare);
-    let first = own.first().map(|cell| cell.trim());
+    let new_cells = cells(&bare);
+    let first = new_cells.first().map(|cell| cell.trim());
     let has_same_first_cell = |old: &&mut Option<&String>| {
         old.is_some_and(|old| cells(old).first().map(|cell| cell.trim()) == first)
     };
-    let old = left.iter_mut().find(has_same_first_cell).and_then(Option::take);
+    // The old line is taken even without colours, so that no later line is matched with it.
+    let old = unmatched.iter_mut().find(has_same_first_cell).and_then(Option::take);
     if !coloured {
         return format!("{CHANGED}{line}");
     }
 
     let old_cells = old.map(|old| cells(old)).unwrap_or_default();
     let mut shown = CHANGED.to_owned();
-    for (index, cell) in own.iter().enumerate() {
+    for (index, cell) in new_cells.iter().enumerate() {
         let is_same = old_cells.get(index).is_some_and(|old| old.trim() == cell.trim());
         let text = cell.trim();
         if is_same || text.is_empty() {
             shown.push_str(cell);
         } else {
+            // The padding around the text is not reversed.
             let begin = cell.len() - cell.trim_start().len();
             let end = begin + text.len();
             shown.push_str(&format!("{}{REVERSE_ON}{text}{REVERSE_OFF}{}", &cell[..begin], &cell[end..]));

@@ -57,7 +57,7 @@ pub(crate) async fn run(
     let mut stdin = ReplayableInput::of(context.io.stdin.take());
     let mut is_first = true;
     loop {
-        let round = round(matches, &mut stdin, context).await?;
+        let round = run_once(matches, &mut stdin, context).await?;
         if round.is_interrupted {
             return Ok(Exit::INTERRUPTED);
         }
@@ -98,7 +98,8 @@ struct RunResult {
     is_fatal: bool,
 }
 
-async fn round(
+/// Runs the command once with its output captured. An error of the command is part of the result.
+async fn run_once(
     matches: &ArgMatches,
     stdin: &mut ReplayableInput,
     context: &mut Context,
@@ -106,10 +107,10 @@ async fn round(
     let cli = Cli::from_arg_matches(matches)
         .map_err(|error| CliError::internal("cannot read the command line again").caused_by(error))?;
 
-    let out = CapturedOutput::default();
-    let err = CapturedOutput::default();
-    let stdout = std::mem::replace(&mut context.io.stdout, Box::new(out.clone()));
-    let stderr = std::mem::replace(&mut context.io.stderr, Box::new(err.clone()));
+    let captured_stdout = CapturedOutput::default();
+    let captured_stderr = CapturedOutput::default();
+    let real_stdout = std::mem::replace(&mut context.io.stdout, Box::new(captured_stdout.clone()));
+    let real_stderr = std::mem::replace(&mut context.io.stderr, Box::new(captured_stderr.clone()));
     context.io.stdin = stdin.again();
     context.watched = Some(Vec::new());
 
@@ -121,15 +122,16 @@ async fn round(
         Err(error) => context.report_error(&error),
     };
 
-    context.io.stdout = stdout;
-    context.io.stderr = stderr;
+    context.io.stdout = real_stdout;
+    context.io.stderr = real_stderr;
     let items = context.watched.take().unwrap_or_default();
-    let stdout = out.text();
+    let stdout = captured_stdout.text();
     let failed_without_output = exit != Exit::DONE && stdout.is_empty() && items.is_empty();
     let is_fatal = has_error || failed_without_output;
-    Ok(RunResult { stdout, stderr: err.text(), items, exit, is_interrupted, is_fatal })
+    Ok(RunResult { stdout, stderr: captured_stderr.text(), items, exit, is_interrupted, is_fatal })
 }
 
+/// Prints the result of one run: over the previous one on a screen, as a further block, or as events for its changes.
 fn print(
     show: &mut WatchOutput,
     round: RunResult,
@@ -137,11 +139,11 @@ fn print(
     context: &mut Context,
 ) -> Result<(), CliError> {
     let now = Timestamp::now().round(jiff::Unit::Second).unwrap_or_else(|_| Timestamp::now());
-    let shown = show_time(now.as_millisecond());
+    let time = show_time(now.as_millisecond());
 
     match show {
         WatchOutput::Screen(screen) => {
-            let title = format!("{shown}, every {interval:?}");
+            let title = format!("{time}, every {interval:?}");
             let size = context.io.screen();
             let is_coloured = context.is_coloured();
             let text = [round.stdout.as_str(), &round.stderr].concat();
@@ -150,7 +152,7 @@ fn print(
         WatchOutput::Blocks { format, is_first } => {
             if format.is_for_people() {
                 let gap = if *is_first { "" } else { "\n" };
-                context.io.print(format!("{gap}{shown}\n"))?;
+                context.io.print(format!("{gap}{time}\n"))?;
             } else if *format == Format::Yaml {
                 context.io.print("---\n")?;
             }

@@ -74,15 +74,18 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let id = NodeId(args.controller);
     let mut quorum = super::describe_quorum(&client).await?;
     super::require_dynamic(&client, &quorum, &format!("add voter {id}")).await?;
-    if directory_of(&quorum, id, args.directory_id).is_err_and(|error| error.kind == Kind::Refused) {
-        // A disk that was replaced a moment ago still seems to be in use.
+    let has_several_directories =
+        directory_of(&quorum, id, args.directory_id).is_err_and(|error| error.kind == Kind::Refused);
+    if has_several_directories {
+        // A disk that was replaced a moment ago still seems to be in use, so wait until it counts as silent.
         tokio::time::sleep(SILENT_AFTER).await;
         quorum = super::describe_quorum(&client).await?;
     }
 
     let directory = directory_of(&quorum, id, args.directory_id)?;
     let endpoints = if args.endpoints.is_empty() {
-        let nodes = client.describe_nodes(false).await?;
+        let with_features = false;
+        let nodes = client.describe_nodes(with_features).await?;
         endpoints_of(&nodes, &quorum, id)?
     } else {
         args.endpoints.clone()
@@ -104,7 +107,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     context.show(&report)
 }
 
-/// Returns the metadata directory with which a controller replicates the log.
+/// Returns the metadata directory with which an observer replicates the log. `given` is the value of `--directory-id`.
 ///
 /// After its disk was replaced, the quorum lists a controller twice for some minutes. Kafka would accept the lost
 /// directory as a voter, which then counts for the majority and never votes.

@@ -59,8 +59,8 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
         CliError::failed(format!("the cluster does not report the metadata directory of voter {id}"))
     })?;
 
-    let left = FaultTolerance::of(&quorum, Some(id));
-    if left.voters == 0 {
+    let remaining = FaultTolerance::of(&quorum, Some(id));
+    if remaining.voters == 0 {
         return Err(CliError::new(Kind::Refused, format!("did not remove voter {id}: it is the only voter"))
             .hint("add another voter first, with `kr quorum add`"));
     }
@@ -68,14 +68,14 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     let row = VoterRemoveRow {
         id: id.0,
         directory_id: directory.to_string(),
-        voters: left.voters,
-        majority: left.majority(),
-        following: left.current(),
+        voters: remaining.voters,
+        majority: remaining.majority(),
+        following: remaining.current(),
     };
     let mut report = Report::of(vec![row]);
 
     let mut changes =
-        vec![Change::RemoveVoter { id, directory, is_leader: Some(id) == quorum.leader, after: left }];
+        vec![Change::RemoveVoter { id, directory, is_leader: Some(id) == quorum.leader, after: remaining }];
     changes.extend(args.unregister.then_some(Change::UnregisterController(id)));
     let action = Some(format!("remove voter {id}"));
     let intent = Intent { changes, action, is_unsafe: args.unsafe_majority, ..Intent::default() };

@@ -61,6 +61,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         under_way.retain(|name, _| chosen.contains_key(name));
     }
     if args.stalled {
+        // A reassignment is stalled if it waits for a replica on a broker that is down.
         let profile = client.profile().await;
         let live: BTreeSet<_> = client.view().brokers().map(|broker| broker.id).collect();
         under_way.retain(|_, moving| moving.awaited(profile).iter().any(|id| !live.contains(id)));
@@ -76,6 +77,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     let mut report = Report::default();
     let mut finished = BTreeSet::new();
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        // This error means that the reassignment has finished in the meantime, which is no failure.
         finished = sent.accept(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
         report.items = under_way
             .iter()

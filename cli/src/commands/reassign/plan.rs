@@ -199,7 +199,7 @@ impl Item for PlanView {
 
 published!(PlanView, "reassign plan");
 
-/// Runs `kr reassign plan`.
+/// Runs `kr reassign plan`: creates the plan, prints it with its cost, and saves it if `--out` is given.
 pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, CliError> {
     let options = command.options();
     check_options(command)?;
@@ -210,6 +210,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     if let PlanCommand::Drain { brokers, .. } = command
         && options.topics.is_empty()
     {
+        // A broker can only be emptied if this user sees all replicas on it.
         plan_cluster::require_all_replicas(&client, &plan_cluster, &BrokerSet::ids(brokers)).await?;
     }
 
@@ -231,14 +232,18 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
     }
+    // Moves that an offline partition or a cordoned broker prevents leave the plan, and become failures.
     let mut failures = plan_cluster::without_offline(&client, &mut moves);
     failures.extend(plan_cluster::without_cordoned(&plan_cluster, &mut moves));
     change::preview(context, moves.clone().into()).await?;
+
     if let Some(path) = &options.out {
         // An empty plan replaces the file too, so that nobody runs an earlier one by mistake.
         files::write(path, &write_file(&moves), context)?;
         if path == "-" {
+            // Standard output holds the plan file, so no table follows.
             context.print_failures(&failures);
+            // The empty item stands for the plan, so that failures count as partial.
             return Ok(Exit::of(&Report { failures, ..Report::of(vec![()]) }));
         }
     }

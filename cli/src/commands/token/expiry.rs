@@ -116,6 +116,7 @@ pub async fn expire(args: &ExpireArgs, context: &mut Context) -> Result<Exit, Cl
     run(&args.tokens, ExpiryChange::Expire(after), args.change, context).await
 }
 
+/// Renews or expires the selected tokens, and prints their new expiry times. A dry run predicts these times.
 async fn run(
     tokens: &TokenArgs,
     expiry: ExpiryChange,
@@ -207,7 +208,9 @@ async fn predict(
     }
 }
 
-/// Returns the selected tokens. A secret is looked up only in a dry run, because a real run sends it unchecked.
+/// Returns the selected tokens, and adds unknown ids to `failures`.
+///
+/// A secret is looked up only in a dry run, because a real run sends it unchecked.
 async fn find_tokens(
     tokens: &TokenArgs,
     is_dry_run: bool,
@@ -229,6 +232,7 @@ async fn find_tokens(
             let known = context.client().await?.list_tokens(None).await?;
             let token = known.iter().find(|token| token.hmac == hmac);
             if token.is_none() {
+                // The client records whether tokens may be hidden from this user, for a warning.
                 context.client().await?.hidden(Listing::Tokens).await;
             }
             times_ms = times(token.ok_or_else(|| missing("find the token with this secret".to_owned()))?);
@@ -251,6 +255,7 @@ async fn find_tokens(
     }
 
     if found.len() < tokens.ids.len() {
+        // The client records whether tokens may be hidden from this user, for a warning.
         context.client().await?.hidden(Listing::Tokens).await;
     }
     Ok(found)

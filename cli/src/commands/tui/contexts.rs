@@ -115,6 +115,8 @@ impl Contexts for ConfiguredContexts {
 }
 
 /// Returns the access to a cluster, with the safety rules of its context.
+///
+/// `is_read_only` forbids changes even if the context allows them.
 fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, CliError> {
     let mut client = context.client_options()?;
     let global = context.global.clone();
@@ -139,6 +141,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
 
     let supervisor = dev_name.and_then(|name| crate::context::dev_clusters::supervisor(context, &name));
     let environment = context.environment.clone();
+    // An invalid registry setting is kept as an error message, so that the UI still starts.
     let registry = context.registry().map_err(|error| with_causes(&error).into());
     let runner = CommandRunner {
         program: context.program,

@@ -60,13 +60,16 @@ published!(AbortRow, "txn abort");
 pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let topic_partition = &args.partition;
+    // This checks that the topic exists, and loads the metadata that `open_transactions` needs.
     for (_, topic) in client.describe_topics(&[&topic_partition.topic]).await? {
         topic?;
     }
 
     let mut report = Report::<AbortRow> { applied: Some(!args.change.dry_run), ..Report::default() };
     let partitions = BTreeSet::from([topic_partition.clone()]);
-    let found = client.open_transactions(&partitions, i64::MAX).await;
+    // Transactions of any age count.
+    let last_write_before_ms = i64::MAX;
+    let found = client.open_transactions(&partitions, last_write_before_ms).await;
     if found.transactions.is_empty() && !found.failures.is_empty() {
         report.failures = found.failures.iter().map(|(target, error)| Failure::of(target, error)).collect();
         return context.show(&report);

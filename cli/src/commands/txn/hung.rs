@@ -76,7 +76,7 @@ impl Item for HungTransactionRow {
 
 published!(HungTransactionRow, "txn hung");
 
-/// Runs `kr txn hung`.
+/// Runs `kr txn hung`: lists the hanging transactions, and with `--abort` aborts them.
 pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let mut report = Report::default();
@@ -108,7 +108,7 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     if report.items.iter().any(|row| row.aborted) {
         return Ok(exit);
     }
-    // The table contains the hanging transactions in any case. The exit code shows whether aborting them failed.
+    // Nothing was aborted. The rows would count as successes, so the exit code comes from the failures alone.
     Ok(Exit::of(&Report::<HungTransactionRow> { failures: report.failures, ..Report::default() }))
 }
 

@@ -88,16 +88,18 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
     print(Report::of(parts::values(&parts::read(&client, &undo).await?)), context)
 }
 
-/// Runs `kr undo apply`.
+/// Runs `kr undo apply`: restores the values that a change in the journal has replaced.
+///
+/// Without `--anyway`, it refuses if these values have changed since.
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let all = entries(context)?;
+    let journal = entries(context)?;
     let last_failed = if args.id == "last" {
-        all.last().filter(|last| last.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed))
+        journal.last().filter(|last| last.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed))
     } else {
         None
     };
     let failed_action = last_failed.map(|last| last.begun.action.clone());
-    let entry = find_change(&args.id, all)?;
+    let entry = find_change(&args.id, journal)?;
     if let Some(action) = failed_action {
         context.warn(&format!(
             "warning: the last change has failed ({action}), so this undoes an earlier one ({})",
@@ -133,6 +135,7 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     });
     let reviewed = change::review(context, intent).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        // The partition already has the wanted leader, which is no failure.
         sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
         report.items = parts::restored(&parts, sent);
         // The change stays open, so that a later undo can restore these topics.

@@ -79,6 +79,7 @@ published!(UserSetRow, "user set");
 /// Runs `kr user set`.
 pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError> {
     let would_ask = !args.generate && !args.password_stdin && context.io.is_interactive();
+    // A dry run sends no password, so it does not prompt for one.
     let password = if args.change.dry_run && would_ask { String::new() } else { password(args, context)? };
     let client = context.client().await?;
     let known = existing_credentials(&client, &args.name).await?;
@@ -107,6 +108,7 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
 
     let mut report = Report::of(rows);
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        // The rows may hold the generated password, which is shown only if every mechanism was set.
         if !sent.failures.is_empty() {
             report.items.clear();
         }

@@ -96,7 +96,7 @@ impl Item for WaitRow {
 
 published!(WaitRow, "wait");
 
-/// Runs `kr wait`.
+/// Runs `kr wait`: checks the conditions at each interval, until all hold or no further check fits into the time limit.
 pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliError> {
     let time_limit = context.global.timeout.unwrap_or(DEFAULT_TIMEOUT);
     let began = Instant::now();
@@ -119,8 +119,8 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         let rows = check_conditions(args, client.as_ref(), connect.as_ref(), began).await?;
         let is_done = rows.iter().all(|row| row.holds);
-        let is_late = began.elapsed() + args.interval > time_limit;
-        if is_done || is_late {
+        let is_last_check = began.elapsed() + args.interval > time_limit;
+        if is_done || is_last_check {
             let exit = context.show(&Report::of(rows))?;
             if is_done {
                 return Ok(exit);

@@ -53,10 +53,12 @@ pub fn load_to_copy(paths: &[impl AsRef<Path>], context: &mut Context) -> Result
     Ok(loaded)
 }
 
+/// Reads and merges the cluster files in these files and folders. Fails if they are too large or invalid, or contain a
+/// plain password.
 fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
     let mut sources = Vec::new();
     let mut incomplete = Vec::new();
-    let mut bytes = 0;
+    let mut total_bytes = 0;
     for path in paths.iter().map(AsRef::<Path>::as_ref) {
         let unreadable = |error| CliError::usage(format!("cannot read {}", path.display())).caused_by(error);
         let folder = if path.is_dir() {
@@ -72,8 +74,8 @@ fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, Cli
 
         for name in folder.files.iter().map(|file| file.to_string_lossy()) {
             let text = read_text(&name, context)?;
-            bytes += text.len();
-            if bytes > TEXT_BYTES_MAX {
+            total_bytes += text.len();
+            if total_bytes > TEXT_BYTES_MAX {
                 return Err(CliError::usage(format!(
                     "the files have more than {} MiB",
                     TEXT_BYTES_MAX >> 20
@@ -137,8 +139,8 @@ pub fn load_sections(
     loaded.skip_internal_topics();
     print_omissions(&loaded, context);
 
-    // Such Strimzi users need nothing in the cluster.
-    let has_users =
+    // Strimzi users that need nothing in the cluster are not in the manifest, but still count as a section of users.
+    let has_unmanaged_users =
         !loaded.certificate_users.is_empty() || loaded.manifest.scope.unmanaged.contains_key(&Section::Users);
     let manifest = &mut loaded.manifest;
     for section in Section::ALL {
@@ -147,8 +149,9 @@ pub fn load_sections(
         }
     }
 
-    let is_present =
-        |section| manifest.has(section) || (section == Section::Users && has_users && is_selected(section));
+    let is_present = |section| {
+        manifest.has(section) || (section == Section::Users && has_unmanaged_users && is_selected(section))
+    };
     if !Section::ALL.into_iter().any(is_present) {
         let selected: Vec<&str> =
             Section::ALL.into_iter().filter(|s| is_selected(*s)).map(Section::name).collect();

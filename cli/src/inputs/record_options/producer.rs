@@ -104,7 +104,7 @@ pub fn options(
     let delivery_timeout = millis(properties, ["delivery.timeout.ms", "message.timeout.ms"])?;
 
     let defaults = ProducerOptions::default();
-    let in_flight =
+    let parse_in_flight =
         |text: &str| text.parse().ok().filter(|count| (1..=defaults.in_flight_max).contains(count));
     Ok(ProducerOptions {
         acks,
@@ -114,7 +114,7 @@ pub fn options(
         batch_max_bytes: properties.number("batch.size")?.unwrap_or(defaults.batch_max_bytes),
         linger: linger.unwrap_or(LINGER),
         in_flight_max: properties
-            .parsed("max.in.flight.requests.per.connection", "a number from 1 to 5", in_flight)?
+            .parsed("max.in.flight.requests.per.connection", "a number from 1 to 5", parse_in_flight)?
             .unwrap_or(defaults.in_flight_max),
         buffer_bytes: properties.number("buffer.memory")?.unwrap_or(defaults.buffer_bytes),
         delivery_timeout: timeout.or(delivery_timeout).unwrap_or(defaults.delivery_timeout),

@@ -150,7 +150,8 @@ impl RecordSchemaArgs {
         is_for_people: bool,
         context: &mut Context,
     ) -> Result<DecoderOptions, CliError> {
-        self.check(false)?;
+        let has_default_schema = false;
+        self.check(has_default_schema)?;
 
         let is_requested = flags.decode || self.names_schema() || self.has_style();
         let registry = if self.names_schema() {
@@ -175,6 +176,7 @@ impl RecordSchemaArgs {
             ..DecoderOptions::default()
         };
 
+        // A schema that an option names is fixed for its field.
         for field in RecordField::BOTH {
             let (schema, id) = match self.load(field, None, context).await? {
                 Some(SchemaChoice::File(file)) => (file.schema, None),
