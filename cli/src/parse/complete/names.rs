@@ -29,8 +29,8 @@ pub(super) fn of(kind: Kind, current: &str, typed: &TypedCommand) -> Vec<String>
         },
         Kind::Pairs(kind) => match current.split_once('=') {
             Some((key, _)) => {
-                let start = current.trim_end_matches(|c| c != '=' && c != ',');
-                values_of(*kind, key).iter().map(|value| format!("{start}{value}")).collect()
+                let before_value = current.trim_end_matches(|c| c != '=' && c != ',');
+                values_of(*kind, key).iter().map(|value| format!("{before_value}{value}")).collect()
             }
             None => of(*kind, current, typed).iter().map(|key| format!("{key}=")).collect(),
         },

@@ -41,6 +41,7 @@ pub(super) fn request_names(
     Some(names)
 }
 
+/// Requests the names of a listing. Returns `None` if a request fails or the service is not configured.
 async fn list(listing: Listing, options: &Options) -> Option<Vec<String>> {
     let client = async || Client::connect(options.clone()).await.ok();
     Some(match listing {

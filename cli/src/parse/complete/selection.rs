@@ -16,7 +16,9 @@ const REST: &str = "KR_COMPLETE_REST";
 const SELECTING: [(&str, &str); 3] =
     [("KR_BOOTSTRAP_SERVERS=", "-b"), ("KR_BOOTSTRAP=", "-b"), ("KR_CONTEXT=", "-c")];
 
-/// Returns a command line without the last of `words`, which is being typed, and with the options that follow it.
+/// Returns a command line without the last of `words`, which is being typed, and with its variables expanded.
+///
+/// Global options and `--name` are added from `later` and from the rest of the shell's line, which follow the cursor.
 pub(super) fn finished_words(
     root: &Command,
     words: &[String],
@@ -25,26 +27,27 @@ pub(super) fn finished_words(
 ) -> Vec<String> {
     let [program, finished @ .., _] = words else { return Vec::new() };
     let SplitLine { command, leading, path, between, rest } = SplitLine::of(root, finished);
-    let words_of =
+    let words_of_variable =
         |name| environment.var(name).map(|text| TypedLine::parse(text).into_words()).unwrap_or_default();
-    let later = [later, &words_of(REST)].concat();
+    let later = [later, &words_of_variable(REST)].concat();
+    // Words after `--` are no options.
     let later = later.split(|word| word == "--").next().unwrap_or_default();
 
     let option = |word: &str| option_in(command, word).or_else(|| option_in(root, word));
     let leading = [leading, between].concat();
     let mut options = Vec::new();
     for (at, word) in later.iter().enumerate() {
-        if let Some((_, length)) =
-            option(word).filter(|(arg, _)| arg.is_global_set() || arg.get_long() == Some("name"))
-        {
-            options.extend_from_slice(later.get(at..at + length).unwrap_or_default());
+        let Some((arg, word_count)) = option(word) else { continue };
+        if arg.is_global_set() || arg.get_long() == Some("name") {
+            options.extend_from_slice(later.get(at..at + word_count).unwrap_or_default());
         }
     }
 
     let selects_cluster =
         |word: &String| option(word).is_some_and(|(arg, _)| matches!(arg.get_short(), Some('b' | 'c')));
     if !leading.iter().chain(&options).chain(&rest).any(selects_cluster) {
-        options.extend(assigned_selection(&words_of(LINE), program).into_iter().flatten());
+        // An assignment before the program, as in `KR_CONTEXT=prod kr`, may select the cluster instead.
+        options.extend(assigned_selection(&words_of_variable(LINE), program).into_iter().flatten());
     }
 
     // A global option can have an alias that the command uses for something else, so it stays before the command.

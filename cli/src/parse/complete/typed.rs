@@ -43,6 +43,7 @@ impl TypedCommand {
             Err(_) => GlobalArgs::default(),
         };
 
+        // Commands below `kr dev` select their cluster with `--name`. Without `-b`, they connect as its administrator.
         let dev_cluster = is_below(&path, "dev").then(|| {
             let name = arguments.try_get_one::<String>("name").ok().flatten().cloned();
             name.unwrap_or_else(|| default_dev_cluster(&global, environment))

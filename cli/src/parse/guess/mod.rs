@@ -49,10 +49,14 @@ pub(crate) struct Guess {
 
 impl Guess {
     /// Translates the words after the name of the program.
+    ///
+    /// Each step rewrites one candidate line into zero or more new ones. A line that nothing rewrites is a result.
     pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
         let mut guess = Self::default();
         let start = SplitLine::of(root, typed);
-        let tool = start.path.is_empty().then(|| Tool::of(start.rest.first()?)).flatten();
+        // A first word that is no command of `kr` may be the name of another tool.
+        let tool =
+            if start.path.is_empty() { start.rest.first().and_then(|word| Tool::of(word)) } else { None };
 
         let mut pending = std::collections::VecDeque::from([typed.to_vec()]);
         for step in 0..STEPS_MAX {
@@ -60,9 +64,10 @@ impl Guess {
             let mut line = SplitLine::of(root, &words);
             let leading = line.leading.clone();
             line.rest.append(&mut line.between);
-            let own = [&line.path[..], &line.rest].concat();
-            let (pattern, rewritten) = rules::apply(&own).unzip();
+            let command_words = [&line.path[..], &line.rest].concat();
+            let (pattern, rewritten) = rules::apply(&command_words).unzip();
             guess.patterns.extend(pattern);
+
             let next = match rewritten {
                 Some(Rewritten::Lines(lines)) => lines,
                 Some(Rewritten::Advice(advice)) => {
@@ -76,8 +81,10 @@ impl Guess {
                     None => Vec::from_iter(search::arguments(root, &line)),
                 },
             };
+
             if next.is_empty() {
                 guess.fallback = scripts::explain_flag(root, &line).unwrap_or_else(|| help_hint(&line));
+                // The first candidate is the typed line itself, which is no suggestion.
                 if step > 0 {
                     guess.add(line, tool, typed);
                 }

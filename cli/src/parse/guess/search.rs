@@ -35,21 +35,22 @@ const NOUNS_OF_NODES: [&str; 8] =
 /// Returns the lines that may be meant by one that ends at a noun. They start with their command.
 pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>> {
     let SplitLine { command, path, rest, .. } = line;
-    let with = |start: &str, rest: &[String]| vec![[path, &words(start)[..], rest].concat()];
-    let has = |verb: &&str| command.find_subcommand(verb).is_some();
+    let below_path = |start: &str, rest: &[String]| vec![[path, &words(start)[..], rest].concat()];
+    let has_verb = |verb: &&str| command.find_subcommand(verb).is_some();
     let Some((word, after)) = rest.split_first().filter(|(word, _)| !word.starts_with('-')) else {
-        return ["list", "status", "info"]
-            .into_iter()
-            .find(has)
-            .map(|verb| with(verb, rest))
-            .unwrap_or_default();
+        // The verb is missing, so one that only reads is assumed.
+        let default_verb = ["list", "status", "info"].into_iter().find(has_verb);
+        return default_verb.map(|verb| below_path(verb, rest)).unwrap_or_default();
     };
 
+    // The word may be one of Kafka's scripts, a synonym of a verb, or `help`.
     let synonyms = SYNONYMS.iter().filter(|verbs| verbs.contains(&word.as_str())).copied().flatten().copied();
     let script = if path.is_empty() { scripts::command_of(word) } else { None };
-    if let Some(name) = script.or(synonyms.clone().find(has)).or((word == "help").then_some("--help")) {
-        return with(name, after);
+    if let Some(name) = script.or(synonyms.clone().find(has_verb)).or((word == "help").then_some("--help")) {
+        return below_path(name, after);
     }
+
+    // The verb may come before the noun, as in kubectl.
     if path.is_empty()
         && let Some(swapped) = noun_first(root, word, after)
     {
@@ -60,6 +61,7 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>>
         return vec![rest.clone()];
     }
 
+    // The word may name a command further down in the tree.
     let below = named_below(command, word);
     // In `kr stop broker 2`, the second word is a noun, which a verb of `kr dev` would take for a node.
     let has_noun = after.first().is_some_and(|word| NOUNS_OF_NODES.contains(&word.as_str()));
@@ -69,22 +71,25 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>>
         return if is_whole_cluster { vec![swapped] } else { Vec::new() };
     }
     if !below.is_empty() {
-        return below.iter().flat_map(|found| with(found, after)).collect();
+        return below.iter().flat_map(|found| below_path(found, after)).collect();
     }
 
     let names = command.get_subcommands().filter(|inner| !inner.is_hide_set()).map(Command::get_name);
     let typos: Vec<&str> = names.filter(|name| is_typo(word, name)).collect();
-    match BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" ")) {
-        Some((noun, _))
-            if typos.is_empty() && noun.ends_with(" config") && rest.iter().any(|word| is_pair(word)) =>
-        {
-            with("set", rest)
-        }
-        Some((_, start)) if typos.is_empty() => {
-            vec![[&words(start)[..], if synonyms.count() > 0 { after } else { rest }].concat()]
-        }
-        _ => typos.iter().flat_map(|name| with(name, after)).collect(),
+    if !typos.is_empty() {
+        return typos.iter().flat_map(|name| below_path(name, after)).collect();
     }
+
+    // Some nouns have a default command, as in `kr offsets orders`.
+    let Some((noun, default_command)) = BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" ")) else {
+        return Vec::new();
+    };
+    if noun.ends_with(" config") && rest.iter().any(|word| is_pair(word)) {
+        return below_path("set", rest);
+    }
+    let is_verb = synonyms.count() > 0;
+    let operands = if is_verb { after } else { rest };
+    vec![[&words(default_command)[..], operands].concat()]
 }
 
 /// Returns true for `KEY=VALUE`.
