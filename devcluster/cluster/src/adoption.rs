@@ -221,7 +221,9 @@ impl Drop for Adoption {
     }
 }
 
-/// Plans a cluster with the adopted nodes. `earlier` is the same cluster before it was exported.
+/// Plans a cluster with the adopted nodes. `taken` are ports that it must avoid.
+///
+/// `earlier` is the same cluster before it was exported. Its settings are kept, and so are its ports unless `spec` has one.
 fn plan_adopted(
     spec: &Spec,
     adopted: &AdoptedNodes,
@@ -247,36 +249,37 @@ fn plan_adopted(
         separate.port = spec.port.or(Some(0));
     }
 
-    // A cluster with separate roles has one port rule for each broker and each controller.
+    // A plan with separate roles has one port rule for each broker and each controller. The adopted nodes replace its
+    // nodes, and take these rules in order.
     let mut plan = plan::plan(&separate, None, None, taken, String::new())?;
     let (for_brokers, for_controllers) = plan.nodes.split_at(brokers);
     let mut broker_ports = for_brokers.iter().filter_map(|planned| planned.broker_port);
     let mut controller_ports = for_controllers.iter().filter_map(|planned| planned.controller_port);
 
-    let planned = |AdoptedNode { id, roles, rack }: &AdoptedNode| {
-        let same = if spec.port.is_none() {
+    let plan_node = |AdoptedNode { id, roles, rack }: &AdoptedNode| {
+        let earlier_node = if spec.port.is_none() {
             earlier.and_then(|state| state.nodes.iter().find(|node| node.id == *id))
         } else {
             None
         };
-        let kept = |port: Option<u16>| port.filter(|port| *port != 0).map(PortRule::Exactly);
-        let broker_port = roles.is_broker().then(|| broker_ports.next()).flatten();
-        let controller_port = roles.is_controller().then(|| controller_ports.next()).flatten();
+        let broker_rule = roles.is_broker().then(|| broker_ports.next()).flatten();
+        let controller_rule = roles.is_controller().then(|| controller_ports.next()).flatten();
+        let earlier_broker_port = earlier_node.map_or(0, |node| node.broker_port);
+        let earlier_controller_port = earlier_node.map_or(0, |node| node.controller_port);
         NodePlan {
             node: NodeState {
                 id: *id,
                 roles: *roles,
                 rack: rack.clone(),
                 broker_port: 0,
-                listener_ports: same.map(|node| node.listener_ports.clone()).unwrap_or_default(),
+                listener_ports: earlier_node.map(|node| node.listener_ports.clone()).unwrap_or_default(),
                 controller_port: 0,
             },
-            broker_port: broker_port.map(|rule| kept(same.map(|node| node.broker_port)).unwrap_or(rule)),
-            controller_port: controller_port
-                .map(|rule| kept(same.map(|node| node.controller_port)).unwrap_or(rule)),
+            broker_port: broker_rule.map(|rule| keep_port(earlier_broker_port, rule)),
+            controller_port: controller_rule.map(|rule| keep_port(earlier_controller_port, rule)),
         }
     };
-    plan.nodes = adopted.nodes.iter().map(planned).collect();
+    plan.nodes = adopted.nodes.iter().map(plan_node).collect();
 
     plan.state.is_copy = earlier.is_none_or(|earlier| earlier.is_copy);
     plan.state.is_imported = earlier.is_none_or(|earlier| earlier.is_imported);
@@ -292,10 +295,18 @@ fn plan_adopted(
     Ok(plan)
 }
 
-/// Plans a cluster like a saved one, on other ports. `earlier` is the cluster that it replaces.
+/// Returns the rule that keeps a node's earlier port, or `fallback` if that port is 0, which stands for none.
+fn keep_port(earlier_port: u16, fallback: PortRule) -> PortRule {
+    if earlier_port == 0 { fallback } else { PortRule::Exactly(earlier_port) }
+}
+
+/// Plans a cluster like a saved one, on other ports and with retention paused.
+///
+/// `earlier` is the cluster that it replaces. Its id is kept, and so are its ports unless `spec` has one.
 fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan, PlanError> {
     let new_id = || kr_wire::ids::uuid_text(random_id());
     let cluster_id = earlier.map_or_else(new_id, |earlier| earlier.cluster_id.clone());
+    // The copy keeps the certificates, so it records which cluster created their authority.
     let authority_of = saved.authority_of.clone().unwrap_or_else(|| saved.cluster_id.clone());
     let mut template = State {
         authority_of: (saved.secure.is_some() && authority_of != cluster_id).then_some(authority_of),
@@ -303,6 +314,7 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
         is_copy: earlier.is_some_and(|earlier| earlier.is_copy),
         ephemeral: false,
         token_port: earlier.and_then(|earlier| earlier.token_port),
+        // A saved registry gets the earlier port, or 0, which lets the start choose one.
         registry_port: saved
             .registry_port
             .map(|_| earlier.and_then(|earlier| earlier.registry_port).unwrap_or(0)),
@@ -314,23 +326,23 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
     let mut plan = plan::plan(&any_port, None, Some(&template), &BTreeSet::new(), String::new())?;
     plan.state.name.clone_from(&spec.name);
     let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u32;
-    let first =
-        plan::first_port(if spec.port.is_some() { spec } else { &any_port }, brokers, &BTreeSet::new())?;
-    plan::assign_ports(&mut plan.nodes, first);
+    let port_spec = if spec.port.is_some() { spec } else { &any_port };
+    let first_port = plan::first_port(port_spec, brokers, &BTreeSet::new())?;
+    plan::assign_ports(&mut plan.nodes, first_port);
 
     if spec.port.is_some() {
         return Ok(plan);
     }
     let Some(earlier) = earlier else { return Ok(plan) };
     for planned in &mut plan.nodes {
-        let Some(same) = earlier.node(planned.node.id) else { continue };
-        let kept = |rule: PortRule, port: u16| if port == 0 { rule } else { PortRule::Exactly(port) };
-        planned.broker_port = planned.broker_port.map(|rule| kept(rule, same.broker_port));
-        planned.controller_port = planned.controller_port.map(|rule| kept(rule, same.controller_port));
+        let Some(earlier_node) = earlier.node(planned.node.id) else { continue };
+        planned.broker_port = planned.broker_port.map(|rule| keep_port(earlier_node.broker_port, rule));
+        planned.controller_port =
+            planned.controller_port.map(|rule| keep_port(earlier_node.controller_port, rule));
         if planned.node.roles.is_broker()
             && earlier.properties.get("listeners") == plan.state.properties.get("listeners")
         {
-            planned.node.listener_ports.clone_from(&same.listener_ports);
+            planned.node.listener_ports.clone_from(&earlier_node.listener_ports);
         }
     }
     Ok(plan)

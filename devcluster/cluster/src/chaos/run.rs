@@ -66,7 +66,9 @@ pub struct Chaos {
 }
 
 impl Chaos {
-    /// Starts a schedule. The rules that begin with it are active when this function returns.
+    /// Starts a task that plays a schedule until it is stopped, and then removes its rules.
+    ///
+    /// The rules that begin with the schedule are active when this function returns.
     pub async fn start(cluster: Cluster, schedule: Schedule) -> Self {
         let (sender, events) = mpsc::channel(EVENTS);
         let (stop, stopped) = oneshot::channel();
@@ -90,6 +92,7 @@ impl Chaos {
                 _ = stopped => {}
             }
 
+            // The first request may have come since the last poll, and must count before its trigger is removed.
             player.notice_first_request(trigger).await;
             // This fails if the trigger is already removed.
             let _ = player.cluster.remove_rules(trigger.as_slice()).await;
@@ -165,29 +168,33 @@ impl Player {
         self.began.is_some()
     }
 
+    /// Waits for the first request, and then performs the steps of all rounds at their times. Never returns.
     async fn play(&mut self, schedule: &Schedule, opening: Opening) {
-        let Opening { trigger, mut ends } = opening;
+        let Opening { trigger, ends: mut opening_ends } = opening;
         while !self.notice_first_request(trigger).await {
             tokio::time::sleep(REQUEST_POLL).await;
         }
+        // This fails if the trigger is already removed.
         let _ = self.cluster.remove_rules(trigger.as_slice()).await;
         self.notice_setup().await;
 
-        ends.sort();
-        let mut ends = ends.into_iter().peekable();
+        // The opening rules are already active and have no duration, so they are removed here when their time is up.
+        opening_ends.sort();
+        let mut opening_ends = opening_ends.into_iter().peekable();
         let mut time = Duration::ZERO;
-        for number in 0.. {
+        for round in 0.. {
             // A round may have no steps.
-            advance(&mut time, Schedule::start_of(number)).await;
-            let steps = schedule.round(number);
+            advance(&mut time, Schedule::start_of(round)).await;
+            let steps = schedule.round(round);
             for (index, step) in steps.iter().enumerate().filter(|(_, step)| opening_rule(step).is_none()) {
-                while let Some((end, id)) = ends.next_if(|(end, _)| *end <= step.at) {
+                while let Some((end, id)) = opening_ends.next_if(|(end, _)| *end <= step.at) {
                     advance(&mut time, end).await;
                     self.remove_rules(|rule| rule.id == id).await;
                 }
 
                 advance(&mut time, step.at).await;
-                if number > 0 && index == 0 {
+                let starts_later_round = round > 0 && index == 0;
+                if starts_later_round {
                     self.remove_rules(|rule| rule.state != RuleState::Active).await;
                     self.send(ChaosEvent::Round(steps.clone())).await;
                 }
@@ -198,6 +205,9 @@ impl Player {
         }
     }
 
+    /// Performs one step and counts its hits. The error is the reason why the step was skipped.
+    ///
+    /// A fault of a node first waits until the command has stopped sending setup requests for a while.
     async fn perform(&mut self, step: &Step) -> Result<(), String> {
         let began = Instant::now();
         self.notice_setup().await;
@@ -210,8 +220,12 @@ impl Player {
         }
 
         let hits = match &step.action {
+            // The hits of a rule are counted when it is removed.
             StepAction::Rule(rule) => return self.add_rule(step.kind, (**rule).clone()).await.map(drop),
-            StepAction::Fault(fault, duration) => self.inject(fault, *duration).await.map(|()| 1)?,
+            StepAction::Fault(fault, duration) => {
+                self.inject(fault, *duration).await?;
+                1
+            }
             StepAction::AwaitWrite => return self.await_write().await,
             StepAction::Rebalance => {
                 let groups = self.cluster.force_on_groups(GroupAction::Rebalance).await;

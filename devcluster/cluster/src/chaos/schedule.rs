@@ -211,25 +211,43 @@ impl<'a> Round<'a> {
         Self { schedule, rng, start_ms, outages: Vec::new(), steps: Vec::new() }
     }
 
-    fn episode(&mut self, span: RangeInclusive<u64>, outage: RangeInclusive<u64>, faults: &mut [NodeFault]) {
+    /// Adds the steps of one episode within `span`: an outage of Produce, then lost acknowledgements and faults of one
+    /// node at a time, and at the end a calm period.
+    ///
+    /// The length of the outage is drawn from `outage_range_ms`. `faults` is rotated, so that its kinds take turns.
+    fn episode(
+        &mut self,
+        span: RangeInclusive<u64>,
+        outage_range_ms: RangeInclusive<u64>,
+        faults: &mut [NodeFault],
+    ) {
         let start = *span.start();
-        let calm = span.end() - CALM_MS;
-        let outage = self.time(outage);
+        let calm_start = span.end() - CALM_MS;
+        let outage_ms = self.time(outage_range_ms);
+        let outage_end = start + outage_ms;
+
         let code = self.pick(&[ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::NOT_LEADER_OR_FOLLOWER]);
-        self.add_rule(start, ChaosKind::Outage, rule(&[ApiKey::Produce], error(code)), outage);
-        self.add(start + outage, ChaosKind::Outage, StepAction::AwaitWrite);
-        self.outages.push(start..start + outage);
+        self.add_rule(start, ChaosKind::Outage, rule(&[ApiKey::Produce], error(code)), outage_ms);
+        self.add(outage_end, ChaosKind::Outage, StepAction::AwaitWrite);
+        self.outages.push(start..outage_end);
+
+        // Each of these rules hits at most once before the calm.
         let reject = times(1, &[ApiKey::Produce], error(ErrorCode::UNKNOWN_SERVER_ERROR));
-        self.add_rule(start, ChaosKind::Reject, reject, calm - start);
+        self.add_rule(start, ChaosKind::Reject, reject, calm_start - start);
         for api in [ApiKey::OffsetCommit, ApiKey::EndTxn] {
-            self.add_rule(start, ChaosKind::LostAck, times(1, &[api], FaultAction::CloseAfter), calm - start);
+            self.add_rule(
+                start,
+                ChaosKind::LostAck,
+                times(1, &[api], FaultAction::CloseAfter),
+                calm_start - start,
+            );
         }
 
-        // Each rule waits for a write until the next one begins.
+        // Each of these rules loses the acknowledgement of one write, for which it waits until the next rule begins.
         let mut at = start;
-        let mut next = start + outage;
-        while at < calm {
-            next = (next + self.time(2_000..=4_000)).min(calm);
+        let mut next = outage_end;
+        while at < calm_start {
+            next = (next + self.time(2_000..=4_000)).min(calm_start);
             let late_error =
                 self.pick(&[ErrorCode::REQUEST_TIMED_OUT, ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
             let action = self.pick(&[FaultAction::CloseAfter, error(late_error)]);
@@ -237,10 +255,11 @@ impl<'a> Round<'a> {
             at = next;
         }
 
-        let mut at = start + outage + self.time(300..=1_200);
+        // Faults of nodes follow each other, with time to recover, for as long as they end before the calm.
+        let mut at = outage_end + self.time(300..=1_200);
         loop {
             let duration = self.time(NODE_FAULT_MS);
-            if at + duration > calm {
+            if at + duration > calm_start {
                 return;
             }
             faults.rotate_left(1);

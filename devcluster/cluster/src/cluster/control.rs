@@ -384,6 +384,7 @@ async fn serve_trace(
     }
 }
 
+/// Carries out a request that has a single reply. The caller handles `Trace` and `Freeze`.
 async fn answer(cluster: &Cluster, request: Request) -> Reply {
     match request {
         Request::Status => Reply::Status(Box::new(cluster.status().await)),
@@ -399,8 +400,8 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             }
         }
         Request::Partition { groups } => {
-            let read = |group: &Vec<String>| group.iter().map(|text| text.parse()).collect();
-            let groups: Result<Vec<Vec<Target>>, _> = groups.iter().map(read).collect();
+            let parse_group = |group: &Vec<String>| group.iter().map(|text| text.parse()).collect();
+            let groups: Result<Vec<Vec<Target>>, _> = groups.iter().map(parse_group).collect();
             let cut = match groups {
                 Ok(groups) => cluster.inject(&Fault::Partition { groups }, None).await,
                 Err(error) => Err(FaultError::Target(error)),

@@ -175,7 +175,7 @@ impl Cluster {
         self.ready(timeout).await
     }
 
-    /// Returns the status of the cluster and its nodes.
+    /// Returns the status of the cluster and its nodes. If it seems not ready, asks again for up to `STATUS_SETTLE`.
     pub async fn status(&self) -> ClusterStatus {
         let began = Instant::now();
         let mut snapshots = self.snapshots().await;

@@ -69,9 +69,11 @@ impl Cluster {
                 if is_dry_run {
                     return Ok(unchanged(&plan.nodes[0].node));
                 }
-                let mut others = ports_of_other_clusters(self.cluster_dir().root(), &plan.state.name);
-                others.extend(plan.state.ports().map(|port| (port, plan.state.name.clone())));
-                let host = reserve_ports_with_retry(&plan, &others).await?.remove(0);
+
+                // The new node must avoid the ports of the other clusters and of its own.
+                let mut taken_ports = ports_of_other_clusters(self.cluster_dir().root(), &plan.state.name);
+                taken_ports.extend(plan.state.ports().map(|port| (port, plan.state.name.clone())));
+                let host = reserve_ports_with_retry(&plan, &taken_ports).await?.remove(0);
                 self.add(host, new, timeout).await
             }
             NodeChange::Remove { node } => {
@@ -187,6 +189,9 @@ impl Cluster {
         self.cluster_dir().delete_node(node, self.state().log_dirs)
     }
 
+    /// Stops a node, replaces its disk with an empty one, starts it, and waits until the cluster is ready.
+    ///
+    /// `force` skips the check for lost data, and makes a cluster that does not get ready a warning instead of an error.
     async fn replace_disk(
         &self,
         node: &NodeState,
@@ -195,6 +200,7 @@ impl Cluster {
     ) -> Result<ChangedNode, NodeChangeError> {
         let id = node.id;
         let voters = self.voters().await;
+        // The nodes stay the same. This makes an empty disk take its metadata from the quorum, not from the initial seed.
         self.reshape(State::clone(&self.state()), Vec::new()).await?;
         self.stop_node(id).await;
 

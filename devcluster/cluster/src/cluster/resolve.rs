@@ -31,6 +31,7 @@ impl Cluster {
         }
     }
 
+    /// Looks up the holders of the roles among the targets once, without waiting, and returns the selected nodes.
     async fn resolve_now(&self, targets: &[Target]) -> Result<BTreeSet<i32>, TargetError> {
         let snapshots = self.snapshots().await;
         let controller = if targets.contains(&Target::Controller) {

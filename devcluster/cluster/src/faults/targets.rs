@@ -197,12 +197,11 @@ pub fn resolve(targets: &[Target], view: &View<'_>) -> Result<BTreeSet<i32>, Tar
                 );
             }
             Target::Rack(rack) => {
-                let before = nodes.len();
                 let is_in_rack = |node: &&NodeState| node.rack.as_deref() == Some(rack.as_str());
-                nodes.extend(view.nodes.iter().filter(is_in_rack).map(|node| node.id));
-                if nodes.len() == before && !view.nodes.iter().any(|node| is_in_rack(&node)) {
+                if !view.nodes.iter().any(|node| is_in_rack(&node)) {
                     return Err(TargetError::NoRack(rack.clone()));
                 }
+                nodes.extend(view.nodes.iter().filter(is_in_rack).map(|node| node.id));
             }
         }
     }

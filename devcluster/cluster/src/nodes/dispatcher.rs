@@ -176,6 +176,9 @@ impl Dispatcher {
         self.hosts.values().map(snapshot).collect()
     }
 
+    /// Applies an action to nodes, and records it in the fault ledger, with its end after `duration`.
+    ///
+    /// Replies with one report per node: at once, or when all nodes that it stops or kills have ended.
     fn act(
         &mut self,
         action: Action,
@@ -192,8 +195,9 @@ impl Dispatcher {
                 ending.insert(node);
             }
             if !matches!(outcome, Ok(Outcome::Unchanged)) {
-                let failed = outcome.as_ref().err().map(|error| format!(": {error}")).unwrap_or_default();
-                (self.log)(Level::Info, &format!("{} node {node}{failed}", action.as_str()));
+                let error_suffix =
+                    outcome.as_ref().err().map(|error| format!(": {error}")).unwrap_or_default();
+                (self.log)(Level::Info, &format!("{} node {node}{error_suffix}", action.as_str()));
             }
             if outcome.is_ok() {
                 self.faults.ledger.record(action, node, until);
@@ -220,6 +224,7 @@ impl Dispatcher {
         }
     }
 
+    /// Applies an action to one node without waiting for it to end. The error explains why the node cannot take the action.
     fn act_on(&mut self, action: Action, node: i32) -> Result<Outcome, String> {
         let host = self.hosts.get_mut(&node).ok_or_else(|| format!("there is no node {node}"))?;
         match (action, &host.state) {

@@ -72,6 +72,7 @@ impl Site {
         FaultyDisk::new(self.disk.clone(), self.syncs.clone())
     }
 
+    /// Returns the configuration with which a node starts.
     fn config(&self, node: &NodeState) -> NodeConfig {
         let voters = self.state.nodes.iter().filter(|other| other.roles.is_controller());
         let voters = voters.map(|other| Voter {
@@ -80,6 +81,7 @@ impl Site {
             port: other.controller_port,
         });
 
+        // Later properties override earlier ones.
         let mut properties = self.replication.clone();
         properties.extend(import_defaults(&self.state));
         properties.extend(self.settings.properties.clone());
@@ -92,7 +94,7 @@ impl Site {
 
         let names = node.log_dir_names(self.state.log_dirs);
         let mut log_dirs = names.iter().map(|name| self.cluster_dir.dir().join(name));
-        let first = log_dirs.next().unwrap_or_else(|| self.cluster_dir.dir().join(node.dir_name()));
+        let first_log_dir = log_dirs.next().unwrap_or_else(|| self.cluster_dir.dir().join(node.dir_name()));
         NodeConfig {
             more_log_dirs: log_dirs.collect(),
             host: HOST.to_owned(),
@@ -113,7 +115,7 @@ impl Site {
             node_secret: Some(self.node_secret.clone()),
             fault_rules: self.fault_rules.clone(),
             check_stores: Some(kr_server::check_tls),
-            ..NodeConfig::new(NodeId(node.id), self.state.cluster_id.clone(), node.roles, first)
+            ..NodeConfig::new(NodeId(node.id), self.state.cluster_id.clone(), node.roles, first_log_dir)
         }
     }
 }

@@ -90,6 +90,9 @@ impl<'a> Brokers<'a> {
 
     /// Creates topics. Existing topics are left unchanged.
     pub(crate) async fn create_topics(&self, topics: &[TopicSpec], timeout: Duration) -> Result<(), UpError> {
+        // In CreateTopics, -1 selects the default of the broker.
+        const BROKER_DEFAULT: i16 = -1;
+
         let policy = |policy: &String| {
             CreatableTopicConfig::default()
                 .with_name("cleanup.policy".into())
@@ -100,14 +103,15 @@ impl<'a> Brokers<'a> {
         let creatable = |topic: &TopicSpec| {
             CreatableTopic::default()
                 .with_name(topic_name(&topic.name))
-                .with_num_partitions(topic.partitions.unwrap_or(-1))
-                .with_replication_factor(topic.replication_factor.unwrap_or(-1))
+                .with_num_partitions(topic.partitions.unwrap_or(BROKER_DEFAULT.into()))
+                .with_replication_factor(topic.replication_factor.unwrap_or(BROKER_DEFAULT))
                 .with_configs(topic.cleanup_policy.iter().map(policy).collect())
         };
         let request = CreateTopicsRequest::default()
             .with_topics(distinct.map(|(_, topic)| creatable(topic)).collect())
             .with_timeout_ms(i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX));
 
+        // A failure of the whole request is reported for the first topic.
         let first = topics.first().map_or_else(String::new, |topic| topic.name.clone());
         let response = self.ask(&request.into(), CREATE_TOPICS_VERSION, timeout).await;
         let response = response.map_err(|reason| UpError::Topic { topic: first, reason })?;
