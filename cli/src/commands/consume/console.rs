@@ -96,6 +96,7 @@ fn set_topics(args: &mut ConsumeArgs) {
     args.names.extend(patterns);
 }
 
+/// Moves the properties of a consumer group into the arguments, and rejects those that `kr consume` cannot honor.
 fn set_group(args: &mut ConsumeArgs, properties: &mut ConsoleProperties) -> Result<(), CliError> {
     if let Some(group) = properties.take("group.id") {
         let selects_records = !args.partitions.is_empty()
@@ -119,10 +120,13 @@ fn set_group(args: &mut ConsumeArgs, properties: &mut ConsoleProperties) -> Resu
 
     // Without a group, these properties have no effect in Kafka's console consumer either.
     let has_group = args.group.is_some();
-    let is_classic = |name: &str| (!has_group || name.eq_ignore_ascii_case("classic")).then_some(());
-    let has_range = |names: &str| (!has_group || names.to_ascii_lowercase().contains("range")).then_some(());
-    properties.parsed("group.protocol", "classic", is_classic)?;
-    properties.parsed("partition.assignment.strategy", "the range assignor", has_range)?;
+    let accept_classic = |name: &str| (!has_group || name.eq_ignore_ascii_case("classic")).then_some(());
+    let accept_range =
+        |names: &str| (!has_group || names.to_ascii_lowercase().contains("range")).then_some(());
+    // These two are parsed only to reject other values.
+    properties.parsed("group.protocol", "classic", accept_classic)?;
+    properties.parsed("partition.assignment.strategy", "the range assignor", accept_range)?;
+
     if has_group {
         args.commit |= commits;
         args.instance_id = args.instance_id.take().or(instance_id);
@@ -130,6 +134,7 @@ fn set_group(args: &mut ConsumeArgs, properties: &mut ConsoleProperties) -> Resu
     Ok(())
 }
 
+/// Applies `isolation.level`. Unless an option sets the start, also applies `--from-beginning` and `auto.offset.reset`.
 fn set_range(
     args: &mut ConsumeArgs,
     properties: &mut ConsoleProperties,
@@ -143,13 +148,12 @@ fn set_range(
     let levels = "read_committed or read_uncommitted";
     args.uncommitted |= properties.parsed("isolation.level", levels, is_uncommitted)? == Some(true);
 
-    let starts_at_end = |name: &str| match name {
+    let is_end = |name: &str| match name {
         "earliest" | "smallest" | "beginning" => Some(false),
         "latest" | "largest" | "end" => Some(true),
         _ => None,
     };
-    let starts_at_end =
-        properties.parsed("auto.offset.reset", "earliest, latest, or --offset", starts_at_end)?;
+    let starts_at_end = properties.parsed("auto.offset.reset", "earliest, latest, or --offset", is_end)?;
     let has_start = args.offset.is_some() || args.tail.is_some() || args.share.is_some();
     if has_start {
         return Ok(());
@@ -166,6 +170,8 @@ fn set_range(
     Ok(())
 }
 
+/// Applies `-f json`, the formatter class and its properties. If an option sets the format, the properties are ignored
+/// with a warning.
 fn set_layout(
     args: &mut ConsumeArgs,
     properties: &mut ConsoleProperties,
@@ -177,7 +183,8 @@ fn set_layout(
     }
 
     let mut has_layout = args.format.is_some() || args.is_json() || args.no_value || args.headers_only;
-    match args.habits.formatter.as_deref().and_then(|class| class.rsplit(['.', '$']).next()) {
+    let class_name = args.habits.formatter.as_deref().and_then(|class| class.rsplit(['.', '$']).next());
+    match class_name {
         None | Some("DefaultMessageFormatter") => {}
         Some(class) if INTERNAL_FORMATTERS.contains(&class) => {
             args.decode = true;
@@ -186,6 +193,7 @@ fn set_layout(
         Some(class) => return Err(unknown_class(class)),
     }
 
+    // Checked first, because `Formatter::take` removes the properties.
     let has_properties = properties.has_any(&Formatter::PROPERTIES);
     let formatter = Formatter::take(properties, context.io.stdout_is_terminal);
     let formatter = formatter.map_err(|unknown| unknown_class(&unknown.0))?;

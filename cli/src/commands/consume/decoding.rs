@@ -28,9 +28,10 @@ pub async fn prepare(
     let options = args.schemas.decoder_options(flags, context.io.stdout_is_terminal, context).await?;
     let options = DecoderOptions { retries: args.follow, ..options };
 
-    let needs_keys =
+    // A key that is stored with a schema matches `--key` only after it is decoded.
+    let may_miss_keys =
         args.key.is_some() && !args.raw && options.registry.is_none() && !args.schemas.describes_data();
-    if needs_keys && let Some(registry) = context.optional_registry() {
+    if may_miss_keys && let Some(registry) = context.optional_registry() {
         for topic in topics {
             match registry.has_subject(&RecordField::Key.subject(topic)).await {
                 Ok(true) => {

@@ -36,6 +36,7 @@ pub async fn narrow(
         }
     }
 
+    // The newest record of a key is unknown in a partition that was not read to its end.
     lost.iter().for_each(|partition| table.forget(partition));
     if table.keyless > 0 {
         context.warn(&format!("warning: skipped {} without a key", counted(table.keyless, "record")));

@@ -7,7 +7,7 @@ use kr_records::output::{OutputError, RecordLayout};
 use super::ConsumeArgs;
 use crate::error::CliError;
 
-/// Returns the layout that the arguments select.
+/// Returns the layout that the arguments select. `is_internal` is true if records of Kafka's internal topics are decoded.
 pub fn record_layout(
     args: &ConsumeArgs,
     is_internal: bool,

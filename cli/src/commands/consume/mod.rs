@@ -252,6 +252,7 @@ pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, C
     read(args, context).await
 }
 
+/// Prints records as a member of a share group, of a consumer group, or without a group, and then a summary.
 async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
@@ -290,6 +291,8 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
             }
             None => {
                 let selection = PartitionSelection { args: &args, window, launch: now };
+                // The warning that `--key` skips partitions comes first if the run has no end, and otherwise only if it finds
+                // nothing.
                 if args.follow {
                     selection.explain_key(&topics, context);
                 }
@@ -342,11 +345,17 @@ async fn start(
     if args.key.is_some() {
         for topic in topics {
             match run.output.decoder.decodes_keys_of(topic).await {
-                Ok(false) => continue,
-                Ok(true) => args.partitioner = PartitionerArg::Random,
-                Err(error) => run.lose_registry(error, context)?,
+                Ok(false) => {}
+                Ok(true) => {
+                    // With this partitioner, all partitions are searched.
+                    args.partitioner = PartitionerArg::Random;
+                    break;
+                }
+                Err(error) => {
+                    run.lose_registry(error, context)?;
+                    break;
+                }
             }
-            break;
         }
     }
     Ok(run)
@@ -374,7 +383,8 @@ async fn topics(args: &ConsumeArgs, context: &mut Context) -> Result<Vec<Arc<str
     Ok(found.into_iter().map(|(name, _)| Arc::from(name)).collect())
 }
 
-/// Reads without a consumer group.
+/// Reads without a consumer group. `--tail` first prints the newest records, and `--latest-per-key` first finds the offsets
+/// to print.
 async fn read_without_group(
     client: &Client,
     selection: &PartitionSelection<'_>,
@@ -418,6 +428,7 @@ async fn read_without_group(
             return Ok(EndReason::Reached);
         }
 
+        // Follow from where the search for the newest records ended.
         for plan in &mut plans {
             plan.start =
                 found.ends.get(&plan.topic_partition).map_or(StartAt::Latest, |end| StartAt::Offset(*end));
@@ -435,8 +446,8 @@ async fn read_without_group(
     let mut consumer = Consumer::new(client, options);
     consumer.add(plans);
     if selection.includes_added() {
-        for (name, count) in topics {
-            consumer.watch_partitions(Arc::clone(name), *count);
+        for (name, partition_count) in topics {
+            consumer.watch_partitions(Arc::clone(name), *partition_count);
         }
     }
 

@@ -257,7 +257,7 @@ impl Run {
         Ok(EndReason::Reached)
     }
 
-    /// Reads as a member of a consumer group.
+    /// Reads as a member of a consumer group, and leaves the group at the end. With `commits`, commits the printed records.
     pub async fn read_group(
         &mut self,
         mut member: GroupConsumer,
@@ -278,6 +278,7 @@ impl Run {
         let is_interrupted = matches!(end, Ok(EndReason::Interrupted));
         let is_cut_off = matches!(&end, Err(error) if error.kind == Kind::Unreachable);
         let (committed, left) = if is_interrupted || is_cut_off {
+            // The wait is limited here, and `None` means that it timed out.
             match signals::leave(leaving).await {
                 Some(done) => done,
                 None => return end.and_then(|_| Err(not_left(commits))),
@@ -295,6 +296,8 @@ impl Run {
         Ok(end)
     }
 
+    /// Prints the records of a group member until there are enough or no more. With `commits`, commits every
+    /// [`COMMIT_INTERVAL`], when idle, and before partitions are revoked.
     async fn follow_group(
         &mut self,
         member: &mut GroupConsumer,
@@ -302,13 +305,13 @@ impl Run {
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
         let mut committed_at = Instant::now();
-        let mut is_behind = false;
+        let mut is_commit_pending = false;
         while let Some(event) = member.next().await? {
             match event {
                 GroupEvent::Assigned(partitions) => {
                     self.positions.retain(|partition, _| member.has_kept(partition));
                     self.hidden.clear();
-                    is_behind = commits;
+                    is_commit_pending = commits;
                     context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
                 }
                 GroupEvent::Revoking => {
@@ -321,6 +324,7 @@ impl Run {
                     match self.print(&chunk, Some(&mut *member), context).await? {
                         PrintResult::Enough => return Ok(EndReason::Counted),
                         PrintResult::CutShort => {
+                            // The rest of the chunk no longer belongs to the member.
                             let printed = self.positions.get(&chunk.topic_partition).copied();
                             member.put_back(&chunk, printed.map_or(chunk.from, |next| next.max(chunk.from)));
                             continue;
@@ -329,9 +333,9 @@ impl Run {
                         PrintResult::All => {}
                     }
 
-                    is_behind = commits && committed_at.elapsed() < COMMIT_INTERVAL;
-                    if commits && !is_behind {
-                        is_behind = !self.commit(member, context).await?;
+                    is_commit_pending = commits;
+                    if commits && committed_at.elapsed() >= COMMIT_INTERVAL {
+                        is_commit_pending = !self.commit(member, context).await?;
                         committed_at = Instant::now();
                     }
                 }
@@ -340,8 +344,8 @@ impl Run {
                 }
                 GroupEvent::Idle => {
                     // Commit the last printed records even if no others follow.
-                    if is_behind {
-                        is_behind = !self.commit(member, context).await?;
+                    if is_commit_pending {
+                        is_commit_pending = !self.commit(member, context).await?;
                         committed_at = Instant::now();
                     }
                 }
@@ -375,7 +379,8 @@ impl Run {
         printed
     }
 
-    /// Prints records. A group member continues to send heartbeats, and stops if its partitions were revoked.
+    /// Prints records, pausing for the rate limit and to load schemas. A group member continues to send heartbeats, and stops
+    /// if its partitions were revoked.
     async fn print_batches(
         &mut self,
         chunk: &Chunk,
@@ -390,7 +395,8 @@ impl Run {
             let mut cursor = BatchCursor::new(&batch, &chunk.topic_partition, chunk.marks);
             let mut pause = Duration::ZERO;
             loop {
-                if !pause_with_heartbeats(member.as_deref_mut(), pause).await? {
+                let keeps_partitions = pause_with_heartbeats(member.as_deref_mut(), pause).await?;
+                if !keeps_partitions {
                     return Ok(PrintResult::CutShort);
                 }
 

@@ -78,6 +78,7 @@ pub async fn read_as_share_member(
         end = work.follow(args.follow, run, context) => end,
         () = signals::interrupted() => Ok(EndReason::Interrupted),
     };
+    // The group may only seem to have no more records, because partitions have no leader.
     if let Ok(EndReason::Quiet) = end {
         for partition in work.member.offline() {
             let error = Error::broker(format!("read {partition}"), ErrorCode::LEADER_NOT_AVAILABLE, None);
