@@ -27,7 +27,7 @@ pub fn edit(
 ) -> Result<Option<Store>, CliError> {
     let before = text_of(store.table(name)?);
     let mut text = before.clone();
-    let mut refused = None;
+    let mut last_rejected = None;
     let mut tries = 0;
     loop {
         tries += 1;
@@ -37,8 +37,9 @@ pub fn edit(
                 .caused_by(error)
                 .hint("set $VISUAL or $EDITOR to another editor")
         })?;
-        let lines = edited.unwrap_or_default();
-        let lines = lines.lines().filter(|line| !line.starts_with(ERROR_PREFIX));
+        // Remove the error that the previous attempt put above the text.
+        let saved = edited.unwrap_or_default();
+        let lines = saved.lines().filter(|line| !line.starts_with(ERROR_PREFIX));
         let edited: String = lines.flat_map(|line| [line, "\n"]).collect();
         if edited.trim().is_empty() || edited == before {
             return Ok(None);
@@ -46,11 +47,11 @@ pub fn edit(
 
         match changed(name, &edited, store, file) {
             Ok(store) => return Ok(Some(store)),
-            Err(error) if refused.as_ref() == Some(&edited) || tries >= TRIES => return Err(error),
+            Err(error) if last_rejected.as_ref() == Some(&edited) || tries >= TRIES => return Err(error),
             Err(error) => {
                 let complaint = with_causes(&error).replace('\n', " ");
                 text = format!("{ERROR_PREFIX}{complaint}\n{edited}");
-                refused = Some(edited);
+                last_rejected = Some(edited);
             }
         }
     }

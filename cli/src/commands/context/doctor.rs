@@ -147,24 +147,27 @@ fn write_certificates(items: &[Broker], page: &mut Page) {
     }
 }
 
-/// Tests the connection to every broker.
+/// Tests the connections to the bootstrap servers, the other advertised brokers, the registry and the Connect workers.
+/// Prints a row for each, and then hints.
 pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::choose(args.name.as_deref(), context)?;
     let options = context.client_options()?;
-    let named: Vec<(Address, Option<i32>)> = options.bootstrap.iter().map(|a| (a.clone(), None)).collect();
-    let probes = all(named, &options).await;
+    let bootstrap = options.bootstrap.iter().map(|address| (address.clone(), None)).collect();
+    let probes = all(bootstrap, &options).await;
     let (advertised, cluster_ids) = cluster_of(&probes);
 
     let mut rows: Vec<Broker> = Vec::new();
     let mut reached = Vec::new();
-    let asked: Vec<Address> = probes.iter().map(|(address, _, _)| address.clone()).collect();
+    let probed: Vec<Address> = probes.iter().map(|(address, _, _)| address.clone()).collect();
     for (address, _, probe) in probes {
         let node = advertised.iter().find(|(_, known)| **known == address).map(|(id, _)| *id);
-        reached.extend(probe.cluster.is_some().then(|| address.clone()));
+        if probe.cluster.is_some() {
+            reached.push(address.clone());
+        }
         rows.push(row(&address, node, "bootstrap", probe));
     }
 
-    let others = advertised.clone().into_iter().filter(|(_, address)| !asked.contains(address));
+    let others = advertised.clone().into_iter().filter(|(_, address)| !probed.contains(address));
     let others = others.take(MAX_BROKERS).map(|(id, address)| (address, Some(id))).collect();
     for (address, node, probe) in all(others, &options).await {
         let mut row = row(&address, node, "advertised", probe);
@@ -178,6 +181,8 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     if shared_targets.is_empty() && !reached.is_empty() {
         add_misrouted(&mut rows, &options).await;
     }
+
+    // Findings about the whole cluster go into the first row.
     if let Some(first) = rows.first_mut() {
         if cluster_ids.len() > 1 {
             let ids = cluster_ids.join(", ");
@@ -285,7 +290,8 @@ fn service_rows(service: Service, probes: Result<Vec<ServerProbe>, CliError>) ->
     }
 }
 
-/// Suggests a tunnel if the cluster answers but its advertised addresses cannot be reached.
+/// Suggests a tunnel if the cluster answers but its advertised addresses cannot be reached. If the config has advice on its
+/// proxy, returns only that, and only after a failure.
 fn advice(
     rows: &[Broker],
     advertised: &BTreeMap<i32, Address>,
@@ -308,13 +314,15 @@ fn advice(
             is_unreachable: row.is_some_and(|row| failed_at(row, &[Step::Resolve, Step::Tcp])),
         }
     });
-    let stored = context.config.context.as_ref().map(|chosen| &chosen.value).filter(|chosen| !chosen.is_dev);
+    // The context of a `kr dev` cluster cannot be edited to store a tunnel.
+    let editable =
+        context.config.context.as_ref().map(|chosen| &chosen.value).filter(|chosen| !chosen.is_dev);
     let Some(bootstrap) = reached.first() else { return Vec::new() };
     tunnel_advice::suggest(
         &brokers.collect::<Vec<_>>(),
         bootstrap,
         &options.tunnel,
-        stored.map(|chosen| chosen.name.as_str()),
+        editable.map(|chosen| chosen.name.as_str()),
     )
 }
 
@@ -347,6 +355,8 @@ fn cluster_of(probes: &[BrokerProbe]) -> (BTreeMap<i32, Address>, Vec<String>) {
     (advertised, ids)
 }
 
+/// Converts a probe to a row, with findings for a failed step and for certificates that expire soon. `named_by` is the
+/// origin of the address: "bootstrap" or "advertised".
 fn row(address: &Address, node: Option<i32>, named_by: &str, probe: ProbeResult) -> Broker {
     let now = Timestamp::now().as_second();
     let mut findings = Vec::new();
@@ -354,11 +364,7 @@ fn row(address: &Address, node: Option<i32>, named_by: &str, probe: ProbeResult)
         findings.push(format!("{address}: {} failed: {}", step.name(), with_causes(error)));
     }
 
-    let TlsView { chain, .. } = probe.tls.unwrap_or(TlsView {
-        version: String::new(),
-        cipher_suite: String::new(),
-        chain: Vec::new(),
-    });
+    let chain = probe.tls.map(|TlsView { chain, .. }| chain).unwrap_or_default();
     let certificates: Vec<CertificateRow> =
         chain.into_iter().map(|view| CertificateRow::of(view, now)).collect();
     for row in certificates.iter().filter(|row| row.days_left < EXPIRY_DAYS) {

@@ -117,7 +117,7 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     Ok(Exit::DONE)
 }
 
-/// Changes a context.
+/// Changes a context with the options. If they change nothing, opens it in the editor at a terminal, and otherwise fails.
 pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     let (file, mut store) = super::read_store(context)?;
     let Some(entry) = store.contexts.get(&args.name) else {
@@ -138,7 +138,12 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     for key in &args.unset {
         let properties = table.get_mut("properties").and_then(Item::as_table_like_mut);
         let was_property = properties.and_then(|properties| properties.remove(key)).is_some();
-        if !was_property && (key == "bootstrap_servers" || table.remove(key).is_none()) {
+        if was_property {
+            continue;
+        }
+        // The bootstrap servers cannot be unset.
+        let was_setting = key != "bootstrap_servers" && table.remove(key).is_some();
+        if !was_setting {
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
@@ -174,14 +179,17 @@ struct GlobalSettings {
 }
 
 impl GlobalSettings {
+    /// Collects the servers and properties of `--command-config`, `-X`, the tunnel and service options, and `-b`. With
+    /// `--secrets-to`, also copies the secrets of the file.
     fn of(name: &str, args: &SafetyArgs, context: &mut Context) -> Result<Self, CliError> {
         let mut servers = Vec::new();
         let mut pairs = Vec::new();
         if let Some(file) = context.global.command_config.clone() {
             let text = context.config.command_config.expose();
             let imported = import::of_properties(&file, text, Syntax::of(text), &context.environment);
-            let to = SecretDestination::of(args.secrets_to.as_deref(), &file);
-            pairs = import::place_secrets(&imported, name, &to, false)?;
+            let destination = SecretDestination::of(args.secrets_to.as_deref(), &file);
+            let is_dry_run = false;
+            pairs = import::place_secrets(&imported, name, &destination, is_dry_run)?;
             for note in &imported.notes {
                 context.note(&format!("context \"{name}\": {note}"));
             }
@@ -205,6 +213,7 @@ impl GlobalSettings {
         let urls = context.global.service_options();
         pairs.extend(urls.map(|(_, service, url)| (service.url_property().to_owned(), url.clone())));
 
+        // `-b` overrides a bootstrap property, which overrides the servers of the file.
         let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
         if !context.global.bootstrap.is_empty() {
             servers.clone_from(&context.global.bootstrap);

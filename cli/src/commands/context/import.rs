@@ -70,6 +70,7 @@ published!(ContextImportRow, "context import");
 /// Imports the contexts of a file.
 pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut found = import::read(args.format, &args.file, &context.environment)?;
+    // Contexts without brokers are skipped only if another one remains.
     if found.iter().any(|imported| !imported.servers.is_empty()) {
         for skipped in found.extract_if(.., |imported| imported.servers.is_empty()) {
             let name = skipped.name.unwrap_or_default();
@@ -85,11 +86,11 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
 
     let (file, mut store) = super::read_store(context)?;
-    let to = SecretDestination::of(args.secrets_to.as_deref(), &args.file);
-    let names = checked_names(&store, &found, &to, args)?;
+    let destination = SecretDestination::of(args.secrets_to.as_deref(), &args.file);
+    let names = checked_names(&store, &found, &destination, args)?;
     let mut report = Report { applied: Some(!args.dry_run), ..Report::default() };
     for (name, imported) in names.into_iter().zip(&found) {
-        let properties = import::place_secrets(imported, &name, &to, args.dry_run)?;
+        let properties = import::place_secrets(imported, &name, &destination, args.dry_run)?;
         add_to_store(&mut store, &name, imported, properties)?;
         if imported.is_current && (args.select || store.current.is_none()) {
             store.set_current(&name);
@@ -103,9 +104,10 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
         });
     }
 
-    let written = Store::of_text(&store.text(), &file)?;
+    // Parsing the new text validates it, also in a dry run.
+    let validated = Store::of_text(&store.text(), &file)?;
     if !args.dry_run {
-        written.write(&file)?;
+        validated.write(&file)?;
     }
 
     for row in &report.items {

@@ -19,7 +19,8 @@ pub(super) struct Advertised<'a> {
     pub(super) is_unreachable: bool,
 }
 
-/// Suggests tunnels for brokers that cannot be reached although the cluster answers at `bootstrap`.
+/// Suggests tunnels for brokers that cannot be reached although the cluster answers at `bootstrap`. `context` names the
+/// context in which they can be stored.
 pub(super) fn suggest(
     brokers: &[Advertised<'_>],
     bootstrap: &Address,
@@ -38,7 +39,7 @@ pub(super) fn suggest(
     // Containers usually publish the ports that their brokers advertise.
     let keeps_ports = brokers.iter().filter(has_port).count() == 1;
     let mut free_ports = (FIRST_PORT..u16::MAX).filter(|port| {
-        *port != bootstrap.port && brokers.iter().all(|b| tunnel.target(b.address).port != *port)
+        *port != bootstrap.port && brokers.iter().all(|broker| tunnel.target(broker.address).port != *port)
     });
     let mut rule = |broker: &Advertised<'_>| {
         let target = match brokers {
