@@ -69,15 +69,16 @@ pub async fn run(args: AddUserArgs, context: &mut Context) -> Result<Exit, CliEr
     let (cluster_dir, state) = existing(context, &name)?;
     let remote = running(context, &name)?;
     let nodes = remote.status().await.map_err(remote_error)?.nodes;
-    let is_missing = |node: &&NodeView| node.broker_port.is_some() && node.state != "running";
+    let is_broker_down = |node: &&NodeView| node.broker_port.is_some() && node.state != "running";
     if state.secure == Some(SecureMode::Plain)
-        && let Some(node) = nodes.iter().find(is_missing)
+        && let Some(node) = nodes.iter().find(is_broker_down)
     {
         let message =
             format!("broker {} is {}, and each broker has its own list of PLAIN users", node.id, node.state);
         return Err(CliError::failed(message).hint("run `kr dev heal` first"));
     }
 
+    // A name with `CN=` gets a certificate as Strimzi issues it.
     let login = match common_name {
         Some(_) => write_strimzi_login(&cluster_dir, &state, user),
         None => add_user(&cluster_dir, &state, user).await,

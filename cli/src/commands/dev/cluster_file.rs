@@ -188,9 +188,10 @@ impl ClusterFiles {
 
         let mut skipped = Vec::new();
         for name in names {
-            // `--user NAME` stands for one principal.
+            // `--user NAME` stands for one principal, so `User:NAME` and `User:CN=NAME` cannot both have a login.
             let is_free = is_valid_name(name) && ![ADMIN, ANONYMOUS].contains(&name) && !users.contains(name);
-            if is_free && mode.mechanism().is_none() {
+            let uses_certificates = mode.mechanism().is_none();
+            if is_free && uses_certificates {
                 kr_devcluster::write_strimzi_login(dir, state, name).map_err(up_error)?;
             } else {
                 skipped.push(format!("\"User:CN={name}\""));

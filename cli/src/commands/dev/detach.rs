@@ -37,12 +37,13 @@ enum SupervisorMessage {
     Failed { exit: u8, message: String, hints: Vec<String> },
 }
 
-/// Starts the supervisor and waits for its message.
+/// Starts the supervisor process, and waits until it reports that the cluster is ready or has failed. A signal kills it.
 pub(super) async fn start_supervisor(
     launch: &Launch,
     context: &Context,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
+    // Report an invalid spec or a missing snapshot before anything is created.
     check(&launch.spec).map_err(|error| up_error(error.into()))?;
     if let Some(snapshot) = &launch.snapshot {
         Snapshots::of(&root(context)?).existing(snapshot).map_err(interchange_error)?;

@@ -112,6 +112,7 @@ pub async fn run(args: ExportArgs, context: &mut Context) -> Result<Exit, CliErr
     let mut exported =
         with_progress(context, move |transfer| export(&cluster_dir, &state, format, &target, transfer))
             .await?;
+    // The exported cluster needs the ports of the running one.
     if holds_ports {
         exported.commands.insert(0, context.hint_target().in_command("kr dev down"));
     }

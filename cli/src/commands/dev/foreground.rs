@@ -27,7 +27,8 @@ pub(super) const DIRECTORY_DELETED: &str =
 /// Node states, best first.
 const STATES: [&str; 7] = ["running", "fenced", "paused", "stopping", "stopped", "killed", "failed"];
 
-/// Waits until the cluster is stopped by a signal or another process.
+/// Shows notices and the status line until a signal or another process stops the cluster. The first signal shuts it down,
+/// and a second one crashes it.
 pub(super) async fn wait_until_stopped(
     cluster: &Cluster,
     signals: &mut Signals,

@@ -158,7 +158,7 @@ pub(super) async fn wait_until_ready(
     }
 }
 
-/// Waits until a new cluster and its topics are ready. If that fails, stops the cluster.
+/// Waits until a new cluster and its topics are ready, and describes it. If the wait fails, stops the cluster.
 async fn wait_for_new_cluster(
     cluster: &Cluster,
     launch: &Launch,
@@ -197,7 +197,7 @@ async fn wait_for_new_cluster(
     })
 }
 
-/// Waits until a running cluster is ready and describes it.
+/// Waits until a cluster of another process is ready, creates the requested topics, and describes the cluster.
 async fn describe_running_cluster(
     remote: &Remote,
     launch: &Launch,

@@ -45,6 +45,7 @@ pub async fn run(args: LogsArgs, context: &mut Context) -> Result<Exit, CliError
         let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
         return Err(CliError::usage(format!("there is no node {unknown}; use {}", ids.join(", "))));
     }
+
     let names: Vec<String> =
         if wanted.is_empty() { all_logs(&state) } else { wanted.into_iter().map(node_log).collect() };
     let width = names.iter().map(String::len).max().unwrap_or(0);
@@ -60,9 +61,11 @@ pub async fn run(args: LogsArgs, context: &mut Context) -> Result<Exit, CliError
             "hint: to get all ACLs that an application needs at once, run it on a cluster with --learn-acls; see `kr dev acls --help`",
         );
     }
+
     if !args.follow {
         return Ok(Exit::DONE);
     }
+
     loop {
         tokio::time::sleep(POLL).await;
         let lines = reader.next_lines().map_err(failed)?;

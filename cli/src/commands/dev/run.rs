@@ -90,6 +90,8 @@ fn refuse_option(command: &[OsString]) -> Result<(), CliError> {
     }
 }
 
+/// Waits until the cluster is ready, applies the files, and runs the command, again after each restart by the chaos
+/// schedule. Returns the exit code of the command.
 async fn with_cluster(
     cluster: &Cluster,
     args: &RunArgs,
@@ -130,6 +132,7 @@ async fn with_cluster(
         };
         match exit {
             Some(exit) => break exit,
+            // The chaos schedule has killed the command, so it is started again.
             None => chaos.iter_mut().for_each(|chaos| chaos.note_restart(context)),
         }
     };
@@ -157,7 +160,7 @@ async fn wait_for_command(
     context: &mut Context,
 ) -> Result<Option<Exit>, CliError> {
     let failed = |error| CliError::internal("cannot wait for the command").caused_by(error);
-    let mut has_cluster = true;
+    let mut is_cluster_running = true;
     let mut is_interrupted = false;
     loop {
         tokio::select! {
@@ -167,13 +170,13 @@ async fn wait_for_command(
                 forward_signal(received, &child);
             }
             event = ChaosRun::next_event(chaos.as_deref_mut()) => {
-                if event == ChaosEvent::Restart && has_cluster && !is_interrupted {
+                if event == ChaosEvent::Restart && is_cluster_running && !is_interrupted {
                     return Ok(restart::kill(&mut child, cluster).await.map_err(failed)?.map(exit_of));
                 }
                 chaos::print_event(&event, context);
             }
-            end = cluster.ended(), if has_cluster => {
-                has_cluster = false;
+            end = cluster.ended(), if is_cluster_running => {
+                is_cluster_running = false;
                 if end == End::DirectoryDeleted {
                     context.warn(DIRECTORY_DELETED);
                 }

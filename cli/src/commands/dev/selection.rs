@@ -14,6 +14,7 @@ const LIST_HINT: &str = "list local clusters with `kr dev list`";
 ///
 /// Returns a usage error if one of them names no local cluster, or if they name different ones.
 pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<Option<String>, CliError> {
+    // Each option with the cluster that it selects.
     let mut selected: Vec<(&str, String)> =
         name.map(|name| ("--name", name.to_owned())).into_iter().collect();
     if context.global.context.is_some()
@@ -34,6 +35,7 @@ pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<
         }
         let mut names = clusters_at(servers, context)?;
         let servers = servers.join(",");
+        // Several clusters can have the same address. An earlier option then decides between them.
         let is_selected_already = selected.first().is_some_and(|(_, first)| names.contains(first));
         if is_selected_already {
             continue;

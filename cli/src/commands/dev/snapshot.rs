@@ -225,6 +225,8 @@ async fn warn_of_members(cluster_dir: &ClusterDir, state: &State, context: &mut 
     }
 }
 
+/// Starts the cluster in the background from a snapshot. Asks before it replaces an existing cluster. A running one is
+/// stopped first, and keeps its listening and advertised addresses.
 async fn restore(
     args: OneSnapshotArgs,
     snapshots: &Snapshots,
@@ -232,6 +234,7 @@ async fn restore(
 ) -> Result<Exit, CliError> {
     let name = args.name.name(context)?;
     let cluster_dir = cluster_directory(context, &name)?;
+    // A damaged snapshot must be found before the cluster is replaced.
     snapshots.open(&args.snapshot).and_then(|snapshot| snapshot.verify()).map_err(interchange_error)?;
 
     let running = match cluster_dir.state() {

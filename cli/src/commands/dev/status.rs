@@ -44,6 +44,7 @@ impl Item for ClusterStatus {
                 ("data", status.data_dir.clone()),
             ];
             if let Some(servers) = &status.advertised_servers {
+                // Directly after "bootstrap".
                 fields.insert(3, ("advertised", servers.clone()));
             }
             fields.extend(status.schema_registry_url.clone().map(|url| ("registry", url)));

@@ -82,6 +82,7 @@ pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut shown = 0;
     let lost = |error| CliError::new(Kind::Unreachable, "cannot read the trace").caused_by(error);
     while args.count != Some(shown) {
+        // `Err` is a request to stop the trace, with its exit code.
         let event = tokio::select! {
             biased;
             () = &mut interrupted, if stopped.is_none() => Err(Exit::INTERRUPTED),
@@ -100,6 +101,8 @@ pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliErro
                 let _ = trace.stop().await;
             }
         }
+
+        // Flush only before waiting for more events.
         if !trace.has_more() {
             context.io.flush()?;
         }

@@ -28,7 +28,7 @@ impl TraceText {
         Self { is_coloured, zone: kr_text::zone::current(), client_width: 0 }
     }
 
-    /// Formats a request, with the end of the line.
+    /// Formats a request, with the end of the line. A long client name also widens its column for the following lines.
     pub(super) fn line(&mut self, line: &TraceLine) -> String {
         let time = Timestamp::from_millisecond(line.timestamp_ms).unwrap_or_default();
         let time = time.to_zoned(self.zone.clone()).strftime("%H:%M:%S%.3f").to_string();
@@ -51,6 +51,7 @@ impl TraceText {
         let mut text =
             format!("{time}  {node}  {client:width$}  {api:API_WIDTH$} {:>7.1} ms", line.duration_ms);
 
+        // A fault that caused an error is shown with that error.
         let faults =
             line.faults.iter().filter(|fault| line.errors.iter().all(|error| error.rule != Some(fault.rule)));
         let faults: Vec<_> = faults.map(|fault| format!("[rule {}: {}]", fault.rule, fault.action)).collect();

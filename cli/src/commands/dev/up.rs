@@ -92,9 +92,11 @@ impl UpArgs {
     }
 }
 
-/// Runs `kr dev up`.
+/// Runs `kr dev up`. With `-d`, or if another process runs the cluster, returns when it is ready. Otherwise serves it until
+/// it is stopped.
 pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
     let began = Instant::now();
+    // `args.launch()` reads the resolved timeout from here.
     args.wait = Some(Some(ready_timeout(args.wait.flatten(), context)));
     if !args.detach {
         warn_of_visible_secrets(&args.shape.set, context);
@@ -102,6 +104,7 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     let container = args.container.then(|| container::read(&mut args.shape.foreign, context)).transpose()?;
     args.shape.resolve(context)?;
     let files = match args.shape.snapshot {
+        // A cluster that starts from a snapshot is not new.
         Some(_) => args.files.read(false, context)?,
         None => args.files.read_for(args.name.as_str(), args.fresh, context)?,
     };
@@ -113,7 +116,8 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     if args.detach {
         let mut ready = detach::start_supervisor(&launch, context, began).await?;
         if let Some(files) = files {
-            ready.users = files.apply_to(&ready.name, !ready.already_running, context).await?;
+            let is_own_detached = !ready.already_running;
+            ready.users = files.apply_to(&ready.name, is_own_detached, context).await?;
             ready.ready_ms = began.elapsed().as_millis() as u64;
         }
         return announce(ready, &args, context).await;
@@ -121,10 +125,14 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
 
     remove_leftovers(context).await?;
     let mut signals = take_signals()?;
+    // `cluster` is `None` if another process runs it.
     let (mut ready, cluster) = start(&launch, &mut signals, context, began).await?;
     if let Some(files) = files {
-        let users = files.apply_to(&ready.name, false, context).await;
-        if let (Err(_), Some(cluster)) = (&users, &cluster) {
+        let is_own_detached = false;
+        let users = files.apply_to(&ready.name, is_own_detached, context).await;
+        if users.is_err()
+            && let Some(cluster) = &cluster
+        {
             cluster.crash().await;
         }
         ready.users = users?;
