@@ -79,6 +79,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
         change.copied = copied.clone();
     }
 
+    // A group without a state does not exist yet.
     let is_new = changes.iter().all(|change| change.state.is_none());
     let words = Words {
         action: "copy offsets to",

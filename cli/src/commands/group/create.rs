@@ -62,6 +62,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let (mut found, mut failures) = changeable::find_changeable_groups(&client, &names, "create", None).await;
     let mut wanted = BTreeMap::new();
     match found.remove(&args.name) {
+        // A group without a state does not exist yet.
         Some(mut standing) if standing.state.is_none() => {
             if let NewGroupType::Share = args.group_type {
                 standing.group_type = GroupType::Share;
@@ -76,6 +77,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             );
         }
         Some(_) => failures.push(exists(&args.name)),
+        // The reason is already among the failures.
         None => {}
     }
 

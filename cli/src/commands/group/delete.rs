@@ -78,6 +78,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
                 state: state.clone(),
                 offsets: offsets.get(group).map_or(0, Offsets::len),
             }),
+            // A group without a state does not exist.
             None if args.if_exists => {}
             None => {
                 let what = kr_client::Attempt::on_group("delete", group);

@@ -162,14 +162,15 @@ impl Item for Explanation {
 
 published!(Explanation, "group explain");
 
-/// Runs `kr group explain`.
+/// Runs `kr group explain`: observes the groups, and prints their findings with the causes in the cluster. Exits with
+/// [`Exit::CONDITION`] if a group has a problem and nothing failed.
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let names = args.pick.read(context).await?;
     let client = context.client().await?;
     let mut report = Report::default();
     client.catch_up(&[]).await;
-    let silent = unconfirmed::find_unconfirmed_state(&client).await.brokers;
-    let mut survey = GroupSurvey::new(&client, &silent);
+    let silent_brokers = unconfirmed::find_unconfirmed_state(&client).await.brokers;
+    let mut survey = GroupSurvey::new(&client, &silent_brokers);
     let cases = survey.examine(&names, args.between).await?;
 
     let hidden = client.hidden(Listing::CommittedOffsets).await.map(|hidden| hidden.to_string());
@@ -179,6 +180,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         Vec::new()
     });
 
+    // The groups are reported in the order of `names`.
     let mut cases: BTreeMap<String, GroupEvidence> =
         cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect();
     for case in names.iter().filter_map(|name| cases.remove(name)) {
@@ -194,12 +196,17 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         report.failures.push(Failure { hint: cause.or(failure.hint), ..failure });
     }
 
-    let has_problem =
-        report.items.iter().flat_map(|item| &item.findings).any(|f| f.severity == Severity::Problem);
+    let has_problem = report
+        .items
+        .iter()
+        .flat_map(|item| &item.findings)
+        .any(|finding| finding.severity == Severity::Problem);
     let exit = context.show(&report)?;
     Ok(if exit == Exit::DONE && has_problem { Exit::CONDITION } else { exit })
 }
 
+/// Lists the causes in the cluster that block a group, and then its own findings. Prints a note if the context expects a
+/// finding.
 fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> Explanation {
     let mut findings = case.findings();
     let verdict = case.verdict(&findings);
@@ -211,25 +218,25 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
     }
 
     let looked_for_ms = case.second.at_ms - case.oldest().at_ms;
-    let second = case.second;
+    let latest = case.second;
     let mut listed: Vec<Finding> =
-        causes.iter().filter(|cause| cause.blocks(&second.group.id)).map(Finding::of_cause).collect();
-    // The advice of the other findings would blame the members.
-    let has_own_cause = listed.is_empty();
+        causes.iter().filter(|cause| cause.blocks(&latest.group.id)).map(Finding::of_cause).collect();
+    let is_blocked_by_cluster = !listed.is_empty();
     for mut finding in findings.into_iter().map(Finding::from) {
-        if !has_own_cause {
+        // The advice would blame the members.
+        if is_blocked_by_cluster {
             finding.advice = None;
         }
         listed.push(finding);
     }
 
     Explanation {
-        total: second.positions.iter().collect(),
-        group: second.group.id,
-        group_type: second.group.group_type.name(),
-        state: second.group.state,
-        coordinator: second.group.coordinator.map(|id| id.0),
-        members: second.group.members.len(),
+        total: latest.positions.iter().collect(),
+        group: latest.group.id,
+        group_type: latest.group.group_type.name(),
+        state: latest.group.state,
+        coordinator: latest.group.coordinator.map(|id| id.0),
+        members: latest.group.members.len(),
         verdict: verdict.name(),
         label: verdict.label(),
         findings: listed,

@@ -89,6 +89,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         exported.insert(group, offsets);
     }
 
+    // The default output is the CSV file of `kafka-consumer-groups`, not a table.
     if !args.json && context.view.format == Format::Table {
         return write_lines(context, &exported, args.pick.is_many(), &report.failures);
     }
@@ -108,6 +109,8 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     context.show(&report)
 }
 
+/// Prints the offsets as CSV, and then the failures. `with_group` adds the group as the first column. Warns of a name that
+/// a spreadsheet would run as a formula.
 fn write_lines(
     context: &mut Context,
     exported: &BTreeMap<String, Offsets>,

@@ -266,25 +266,28 @@ fn metrics(client: &Client, groups: &[GroupLag], with_partitions: bool) -> Metri
     let topics =
         || groups.iter().flat_map(|group| group.topics.iter().map(move |topic| (&group.group, topic)));
     let seconds = |ms: i64| (ms as f64 / 1000.0).to_string();
-    metrics
-        .require(topics().all(|(_, topic)| topic.partitions.iter().all(|partition| partition.end.is_some())));
+    let has_all_end_offsets =
+        topics().all(|(_, topic)| topic.partitions.iter().all(|partition| partition.end.is_some()));
+    metrics.require(has_all_end_offsets);
 
-    let mut of_topics = |(name, help), value: &dyn Fn(&TopicLag) -> Option<String>| {
+    let mut add_topic_gauge = |(name, help), value: &dyn Fn(&TopicLag) -> Option<String>| {
         let mut gauge = metrics.gauge(name, help);
         topics().for_each(|(group, topic)| {
             gauge.sample(&[("group", group), ("topic", &topic.topic)], value(topic))
         });
     };
-    of_topics(LAG_RECORDS, &|topic| {
-        Some(lower_bound(topic.total.lag_at_least?, topic.total.lag.is_some())?.to_string())
+    add_topic_gauge(LAG_RECORDS, &|topic| {
+        let is_exact = topic.total.lag.is_some();
+        Some(lower_bound(topic.total.lag_at_least?, is_exact)?.to_string())
     });
-    of_topics(LAG_UNKNOWN, &|topic| Some(topic.total.lag_unknown_in.len().to_string()));
-    of_topics(LAG_SECONDS, &|topic| {
-        let is_exact = topic.total.lag.is_some() && topic.partitions.iter().all(|p| p.behind_ms.is_some());
+    add_topic_gauge(LAG_UNKNOWN, &|topic| Some(topic.total.lag_unknown_in.len().to_string()));
+    add_topic_gauge(LAG_SECONDS, &|topic| {
+        let is_exact =
+            topic.total.lag.is_some() && topic.partitions.iter().all(|row| row.behind_ms.is_some());
         lower_bound(topic.behind_ms?, is_exact).map(seconds)
     });
 
-    let mut of_partitions =
+    let mut add_partition_gauge =
         |name: &str, help: &'static str, value: &dyn Fn(&PartitionLag) -> Option<String>| {
             let mut gauge = metrics.gauge(name, help);
             if !with_partitions {
@@ -299,10 +302,14 @@ fn metrics(client: &Client, groups: &[GroupLag], with_partitions: bool) -> Metri
                 }
             }
         };
-    of_partitions("partition_records", "Unread records.", &|row| Some(row.lag?.to_string()));
-    of_partitions("partition_seconds", "Age of the oldest unread record.", &|row| row.behind_ms.map(seconds));
-    of_partitions("partition_committed_offset", "Committed offset.", &|row| Some(row.committed.to_string()));
-    of_partitions("partition_end_offset", "High watermark.", &|row| Some(row.end?.to_string()));
+    add_partition_gauge("partition_records", "Unread records.", &|row| Some(row.lag?.to_string()));
+    add_partition_gauge("partition_seconds", "Age of the oldest unread record.", &|row| {
+        row.behind_ms.map(seconds)
+    });
+    add_partition_gauge("partition_committed_offset", "Committed offset.", &|row| {
+        Some(row.committed.to_string())
+    });
+    add_partition_gauge("partition_end_offset", "High watermark.", &|row| Some(row.end?.to_string()));
     metrics
 }
 
@@ -313,15 +320,16 @@ async fn subscriptions(
     client: &Client,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<String, Subscription>, CliError> {
-    let (mut groups, names) = if args.pick.names.is_empty() || args.pick.is_many() {
+    // Many groups are found in the list of all groups. Names that are not in it, or a single one, are described.
+    let (mut groups, to_describe) = if args.pick.names.is_empty() || args.pick.is_many() {
         let pattern = if args.pick.names.is_empty() { Pattern::All } else { args.pick.pattern(context)? };
-        // All groups together read most topics.
-        let topics = async {
+        // All groups together read most topics, so the client loads those while it lists the groups.
+        let prefetch = async {
             if args.pick.names.is_empty() && args.topics.is_empty() {
                 _ = tokio::join!(client.visible_topics(), client.check_rights_to(Listing::CommittedOffsets));
             }
         };
-        let (mut listed, failed) = tokio::join!(client.list_groups(), topics).0?;
+        let (mut listed, failed) = tokio::join!(client.list_groups(), prefetch).0?;
         failures.extend(failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)));
 
         listed.retain(|group| pattern.matches(&group.id));
@@ -337,7 +345,7 @@ async fn subscriptions(
         (BTreeMap::new(), args.pick.read(context).await?)
     };
 
-    let described = successes(client.describe_groups(&names).await, failures);
+    let described = successes(client.describe_groups(&to_describe).await, failures);
     groups.extend(described.into_iter().map(|(name, group)| (name, Subscription::from(&group))));
     Ok(groups)
 }
@@ -369,13 +377,14 @@ impl Times {
     }
 }
 
+/// Returns the lag of a group by partition, by topic and in total.
 fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
     let mut topics: BTreeMap<&str, Vec<(&TopicPartition, &Position)>> = BTreeMap::new();
     for (topic_partition, position) in positions {
         topics.entry(&topic_partition.topic).or_default().push((topic_partition, position));
     }
 
-    let topic = |(topic, positions): (&str, Vec<(&TopicPartition, &Position)>)| {
+    let topic_lag = |(topic, positions): (&str, Vec<(&TopicPartition, &Position)>)| {
         let row = |(topic_partition, position): &(&TopicPartition, &Position)| {
             partition_lag(topic_partition, position, times)
         };
@@ -385,7 +394,7 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
         TopicLag {
             topic: topic.to_owned(),
             total: positions.iter().copied().collect(),
-            behind_ms: partitions.iter().filter_map(|p| p.behind_ms).max(),
+            behind_ms: partitions.iter().filter_map(|partition| partition.behind_ms).max(),
             uncommitted: uncommitted
                 .map(|(topic_partition, position)| (topic_partition.partition.0, end(position)))
                 .collect(),
@@ -393,7 +402,7 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
         }
     };
 
-    let topics: Vec<TopicLag> = topics.into_iter().map(topic).collect();
+    let topics: Vec<TopicLag> = topics.into_iter().map(topic_lag).collect();
     GroupLag {
         group,
         total: positions.iter().collect(),

@@ -87,6 +87,7 @@ pub async fn run(command: &MemberCommand, context: &mut Context) -> Result<Exit,
     }
 }
 
+/// Removes the selected members from a classic group after review and confirmation, and shows those that were removed.
 async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let group = client.describe_group(&args.group).await?;

@@ -95,7 +95,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
     let standing = BTreeMap::from([(args.group.clone(), ChangeableGroup { group_type, state: None })]);
     let (mut found, failures) = changes::offsets_of(&client, &standing).await;
     let offsets = found.remove(&args.group).unwrap_or_default();
-    let is_meant = |topic_partition: &TopicPartition| {
+    let is_selected = |topic_partition: &TopicPartition| {
         *all_topics || topics.iter().any(|choice| choice.includes(topic_partition))
     };
     let row = |(topic_partition, committed): (&TopicPartition, &kr_client::admin::CommittedOffset)| {
@@ -107,10 +107,11 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         }
     };
     let selected: Offsets =
-        offsets.into_iter().filter(|(topic_partition, _)| is_meant(topic_partition)).collect();
+        offsets.into_iter().filter(|(topic_partition, _)| is_selected(topic_partition)).collect();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let mut report = Report { applied: None, failures, items };
 
+    // An edit without a new offset is a deletion.
     let deletions = selected
         .iter()
         .map(|(partition, committed)| OffsetEdit::new(partition.clone(), Some(committed.clone()), None));

@@ -124,6 +124,7 @@ fn add(
     if offsets.len() > GROUPS_MAX { Err(FileError::TooLarge) } else { Ok(is_new) }
 }
 
+/// Parses offsets from CSV or an aligned table. A header row names the columns; without one, each row's fields decide.
 fn read_table(text: &str) -> Result<FileOffsets, FileError> {
     if text.lines().enumerate().any(|(at, line)| at >= LINES_MAX || line.len() > LINE_BYTES_MAX) {
         return Err(FileError::TooLarge);
@@ -144,11 +145,11 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
             .from_reader(aligned.as_deref().unwrap_or(text).as_bytes())
             .into_records()
     };
-    let header =
+    let first_header =
         records().position(|record| record.is_ok_and(|record| Columns::named(&trimmed(&record)).is_some()));
 
     let mut offsets = FileOffsets::new();
-    let mut named = None;
+    let mut header_columns = None;
     for (at, record) in records().enumerate() {
         let record = &record.map_err(|error| FileError::Document(error.to_string()))?;
         let line = record.position().map_or(0, csv::Position::line);
@@ -156,17 +157,17 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         let fields = trimmed(record);
 
         if let Some(columns) = Columns::named(&fields) {
-            named = Some(columns);
+            header_columns = Some(columns);
             continue;
         }
         let is_separator_of_excel = fields[0].starts_with("sep=") && fields[1..].concat().is_empty();
         // Reports have a title above the header row.
-        let is_title = header.is_some_and(|header| at < header) && !Columns::is_data(&fields);
+        let is_title = first_header.is_some_and(|header| at < header) && !Columns::is_data(&fields);
         if is_separator_of_excel || is_title || fields.iter().all(|field| field.is_empty()) {
             continue;
         }
 
-        let columns = named.or_else(|| Columns::counted(&fields)).ok_or_else(|| {
+        let columns = header_columns.or_else(|| Columns::counted(&fields)).ok_or_else(|| {
             wrong("expected 3 columns (topic,partition,offset) or 4 (group first)".to_owned())
         })?;
         let field = |at: usize| fields.get(at).copied().unwrap_or_default();
@@ -175,7 +176,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         let offset = number(offset).ok_or_else(|| wrong(no_offset(offset)))?;
 
         // Names are escaped only in files with a header.
-        let name = |text: &str| match named {
+        let name = |text: &str| match header_columns {
             Some(_) => names::from_line(spreadsheet::original(text)),
             None => text.to_owned(),
         };
@@ -188,7 +189,8 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
             return Err(wrong(NO_GROUP.to_owned()));
         }
 
-        if !add(&mut offsets, group, (topic_partition.clone(), offset))? {
+        let is_new = add(&mut offsets, group, (topic_partition.clone(), offset))?;
+        if !is_new {
             return Err(wrong(format!("duplicate entry for {topic_partition}")));
         }
     }

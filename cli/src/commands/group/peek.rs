@@ -107,7 +107,7 @@ impl Item for NextRecordRow {
 
 published!(NextRecordRow, "group peek");
 
-/// Runs `kr group peek`.
+/// Runs `kr group peek`: reads, decodes and shows the records before and after each committed offset.
 pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliError> {
     let flags = DecodeFlags { decode: args.decode, raw: args.raw };
     let is_for_people =
@@ -127,25 +127,26 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let partitions: ConsumedPartitions =
         committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
+    // Only the start and end offsets of the logs are needed from this.
     let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
     let mut spans = Vec::new();
     for (topic_partition, position) in found.into_values().flatten() {
-        let at = committed.get(&topic_partition).copied().unwrap_or_default();
+        let offset = committed.get(&topic_partition).copied().unwrap_or_default();
         let (Some(start), Some(end)) = (position.log.start, position.log.end) else {
             let what = format!("read {topic_partition}");
             let error = kr_client::Error::broker(what, kr_client::ErrorCode::LEADER_NOT_AVAILABLE, None);
             report.failures.push(Failure::of(topic_partition.to_string(), &error));
             continue;
         };
-        if !(start.0..=end.0).contains(&at) {
+        if !(start.0..=end.0).contains(&offset) {
             context.warn(&format!(
-                "warning: the committed offset {at} of {topic_partition} is outside its log, which starts at {start} and ends at \
+                "warning: the committed offset {offset} of {topic_partition} is outside its log, which starts at {start} and ends at \
                 {end}; auto.offset.reset decides where the group continues"
             ));
         }
 
-        let from = at.saturating_sub(args.before.into()).max(start.0);
-        let until = at.saturating_add(args.after.into()).min(end.0);
+        let from = offset.saturating_sub(args.before.into()).max(start.0);
+        let until = offset.saturating_add(args.after.into()).min(end.0);
         if from < until {
             spans.push(OffsetRange { topic_partition, from: Offset(from), until: Some(Offset(until)) });
         }
@@ -230,7 +231,7 @@ async fn add_rows(
     report: &mut Report<NextRecordRow>,
 ) -> Undecoded {
     let mut undecoded = Undecoded::default();
-    let mut continued = BTreeSet::new();
+    let mut partitions_with_next = BTreeSet::new();
     for record in records {
         let view = record.borrow();
         while let Some(schema) = decoder.missing(&view, Fields::BOTH) {
@@ -249,7 +250,7 @@ async fn add_rows(
             offset: record.offset.0,
             done,
             // There may be no record at the committed offset. The group continues with the next existing one.
-            next: !done && continued.insert(partition),
+            next: !done && partitions_with_next.insert(partition),
             timestamp: record.timestamp_ms,
             key: record.key.as_deref().map(|key| shown_data(key, &decoded.key)),
             value: record.value.as_deref().map(|value| shown_data(value, &decoded.value)),
