@@ -172,6 +172,7 @@ impl Brief {
         }
     }
 
+    /// Writes the page: the cluster, the verdict, problems and risks, the steps, availability, and what was not examined.
     fn write_one(&self, page: &mut Page) {
         let unknown = || "unknown".to_owned();
         let source = self.source.as_ref().map(|source| format!(", read from {source}")).unwrap_or_default();

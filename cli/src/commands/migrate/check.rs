@@ -95,7 +95,8 @@ impl CheckArgs {
     }
 }
 
-/// Runs `kr migrate check`.
+/// Runs `kr migrate check`: prints the findings, and writes the report files. Exits with [`Exit::CONDITION`] if a finding
+/// reaches `--fail-on`.
 pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.validate_numbers()?;
     if args.list {
@@ -106,7 +107,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let mut inputs = args.inputs.read(context).await?;
     inputs.use_live_properties(context);
-    // O01 describes the planned state of the earlier phases, so it must be asked for.
+    // Check O01 would report the planned state of the earlier phases, so `--only` or `--phase` must ask for it.
     inputs.is_finalizing =
         !args.only.is_empty() || args.phase.is_some_and(|phase| Step::Finalize <= phase.into());
     let verdict = inputs.verdict_of(&args.selected().collect::<Vec<_>>(), None);

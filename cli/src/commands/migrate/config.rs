@@ -189,7 +189,7 @@ impl Item for GeneratedConfig {
 
 published!(GeneratedConfig, "migrate config");
 
-/// Runs `kr migrate config`.
+/// Runs `kr migrate config`: creates and shows the files, warns of problems in them, and writes them with `--out`.
 pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliError> {
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
@@ -199,25 +199,25 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     let options =
         args.layout.options(&args.target, &settings, args.layout.voters.clone(), model.as_ref(), jaas);
 
-    let made = create_files(&args.properties.read(context)?, &options, &mask)?;
+    let generated = create_files(&args.properties.read(context)?, &options, &mask)?;
     if let Some(directory) = &args.out {
-        write_files(directory, &made)?;
+        write_files(directory, &generated)?;
     }
 
-    let rows = made.files.iter().map(|file| GeneratedConfig::of(file, &mask)).collect();
+    let rows = generated.files.iter().map(|file| GeneratedConfig::of(file, &mask)).collect();
     let exit = context.show(&Report::of(rows))?;
-    if made.is_proposed {
-        let voters = config::list(&made.voters);
+    if generated.is_proposed {
+        let voters = config::list(&generated.voters);
         context.note(&format!("proposed controllers: {voters}; use others with --voters"));
     }
-    for missing in &made.missing {
+    for missing in &generated.missing {
         context.warn(&format!("warning: add manually {missing}"));
     }
 
     let zookeeper = source.as_ref().map(|source| &source.tree).zip(model.as_ref());
     let facts =
         Facts { zookeeper, jaas: &options.jaas, ..Facts::new(&settings, Timestamp::now().as_millisecond()) };
-    problems_in(&made, &facts).iter().for_each(|problem| context.warn(&format!("warning: {problem}")));
+    problems_in(&generated, &facts).iter().for_each(|problem| context.warn(&format!("warning: {problem}")));
     if model.is_none() {
         context.note(
             "dynamic configs were not read: specify ZooKeeper if brokers have dynamic listeners or secrets",
@@ -227,7 +227,7 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     match &args.out {
         Some(directory) => context.note(&format!(
             "{} written to {}",
-            counted(contents(&made).count(), "file"),
+            counted(contents(&generated).count(), "file"),
             directory.display()
         )),
         None => context.note("no files were written; use --out DIR to write them"),

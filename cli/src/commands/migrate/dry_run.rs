@@ -88,6 +88,7 @@ struct DryRun {
 }
 
 impl DryRun {
+    /// Summarizes a conversion. Even a complete one ends as blocked if a check blocks it, or as unknown if a node is unreadable.
     fn of(conversion: &Conversion, verdict: &Verdict, zxid: i64, is_sample: bool) -> Self {
         let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Kraft).collect();
         let (end, stop) = match (&conversion.outcome, blockers.first()) {
@@ -107,12 +108,11 @@ impl DryRun {
             (Outcome::Aborts(stop), _) => (End::Aborts, Some(stop.clone())),
         };
 
-        let part = |part: fn(&NodeProblem) -> &String| stop.as_ref().map(|stop| part(stop).clone());
         let record_types = conversion.counts();
         Self {
             end,
-            stopped_by: part(|stop| &stop.path),
-            why: part(|stop| &stop.why),
+            stopped_by: stop.as_ref().map(|stop| stop.path.clone()),
+            why: stop.as_ref().map(|stop| stop.why.clone()),
             records: record_types.values().sum(),
             batches: conversion.batches.len(),
             record_types,

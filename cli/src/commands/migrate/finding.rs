@@ -150,6 +150,7 @@ impl Item for Finding {
         let mut fixes: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         let mut shown = FindingRow::merge(items.iter().filter(|finding| finding.waived.is_none()));
+        // Only the first rows of each check are shown, but all of them are counted and contribute their fix.
         shown.retain(|FindingRow { first, .. }| {
             fixes.entry((first.check, first.title)).or_default().insert(first.fix);
             let count = counts.entry(first.check).or_default();
@@ -169,6 +170,7 @@ impl Item for Finding {
             ],
         );
         page.table_or(&table, NO_PROBLEMS);
+        // Findings that are only information need no fix.
         if !fixes.is_empty() && !has_problems {
             fixes.clear();
             page.gap();

@@ -207,13 +207,17 @@ impl Item for Gate {
             );
             page.table(&table);
 
-            let closing = |closes: bool| {
+            let findings_that_close = |closes: bool| {
                 gate.findings
                     .iter()
                     .filter(move |row| closes_gate(row.check, row.severity, gate.fail_on) == closes)
             };
-            write_findings("Solve first", closing(true), page);
-            write_findings("Errors, which close the gate only with --fail-on error", closing(false), page);
+            write_findings("Solve first", findings_that_close(true), page);
+            write_findings(
+                "Errors, which close the gate only with --fail-on error",
+                findings_that_close(false),
+                page,
+            );
             SkippedChecks::write(&gate.skipped, page);
             if !gate.impossible_afterwards.is_empty() {
                 page.heading("Impossible after the first controller without this flag becomes active");
@@ -250,7 +254,7 @@ published!(
     "migrate gate rollback-zookeeper"
 );
 
-/// Runs a subcommand of `kr migrate gate`.
+/// Runs a subcommand of `kr migrate gate`. Exits with [`Exit::CONDITION`] unless the step is safe or already done.
 pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, CliError> {
     let (goal, args) = command.parts();
     let request = args.request(goal)?;
@@ -263,7 +267,7 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
         (Goal::Handover, Some(_)) => reader.read_phase(context).await?,
         _ => reader.read_with_verdict(&mut inputs, context).await?,
     };
-    // The comparison reads both sides again.
+    // Free the memory, because the comparison reads both sides again.
     drop(inputs);
     let outage = reader.outage.take();
     reader.close().await;
@@ -273,6 +277,7 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
 
     let assessment = assess(&facts);
     let mut decision = phase::gate(&facts, &assessment, &request);
+    // The metadata is compared only if a condition asks for it. The gate then decides again.
     if decision.conditions.iter().any(Condition::needs_comparison) {
         facts.comparison = compare(args, &facts, context).await;
         decision = phase::gate(&facts, &assessment, &request);
@@ -292,9 +297,10 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
         verdict = format!("{verdict}, {id} last: it is the active controller");
     }
 
+    // The results of the checks count up to the last step of the goal. Errors are listed even if they close no gate.
     let checks = facts.verdict.as_ref().zip(goal.last_step());
-    let findings =
-        checks.iter().flat_map(|(checks, last)| checks.at_least(args.fail_on.min(Severity::Error), *last));
+    let min_severity = args.fail_on.min(Severity::Error);
+    let findings = checks.iter().flat_map(|(checks, last)| checks.at_least(min_severity, *last));
     let gate = Gate {
         is_go,
         is_done,

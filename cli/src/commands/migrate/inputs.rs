@@ -213,6 +213,7 @@ impl InputArgs {
         };
 
         let mut settings = self.target.settings(&self.source, context)?;
+        // Unless a secret was given, use the password encoder secret of the files if they have exactly one.
         if let ([only], None) = (&encoder_secrets(&properties, None)[..], &settings.password_secret) {
             settings.password_secret = Some(only.clone());
         }

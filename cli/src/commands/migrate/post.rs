@@ -92,7 +92,7 @@ fn merged(rows: Vec<CleanupStep>) -> Vec<CleanupStep> {
     merged
 }
 
-/// Runs `kr migrate post`.
+/// Runs `kr migrate post`: lists the remaining tasks, the most severe first. Exits with [`Exit::CONDITION`] for a blocker.
 pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.properties.jaas_words().next().is_some() {
         return Err(CliError::usage("--jaas does not apply after the migration"));
@@ -112,10 +112,11 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         properties.push(running.clone().find(|own| own.node_id() == file.node_id()).unwrap_or(file).clone());
     }
 
-    let is_alone =
+    let has_no_other_input =
         !args.metadata.is_given() && properties.is_empty() && evidence.is_empty() && nodes.is_empty();
-    let source =
-        if args.source.has_tree() || is_alone { Some(args.source.tree(context).await) } else { None };
+    let needs_zookeeper = args.source.has_tree() || has_no_other_input;
+    // The error is kept until the log shows whether ZooKeeper may already be shut down.
+    let source = if needs_zookeeper { Some(args.source.tree(context).await) } else { None };
     let log = args.metadata.read_if_given(context).await?;
     let is_over = Facts { metadata_log: log.as_ref(), ..Facts::new(&settings, 0) }.is_migration_over();
     let source = match source {

@@ -154,7 +154,8 @@ fn copy_sample(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
     folder.save(context)
 }
 
-/// Runs `kr migrate prepare`.
+/// Runs `kr migrate prepare`: stores the options, writes the files of the nodes, the scripts and the brief, and shows the
+/// verdict. Exits with [`Exit::CONDITION`] unless the cluster is ready.
 pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
     let typed = args.inputs.folder.typed.lasting(&context.environment)?;
     let mut folder = open_folder(args, context)?;
@@ -185,6 +186,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
         return Err(CliError::usage(conflict)
             .hint("give the controllers their own, with --controller-file and --controller-service"));
     }
+
     write_services(&mut folder, &planner)?;
     let inputs = write_rollback(&mut folder, &planner, zookeeper, context).await?;
     let verdict = inputs.verdict();
@@ -216,7 +218,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
         obstacle,
     };
     // The verdict itself names a missing fact.
-    if Obstacle::readiness(obstacle) != Readiness::Unknown {
+    if prepared.verdict != Readiness::Unknown {
         note_assumptions(&inputs, context);
     }
     let is_ready = prepared.verdict == Readiness::Ready;
@@ -309,7 +311,8 @@ fn addresses(variables: &Variables) -> OptionValues {
     options
 }
 
-/// Returns the files of the nodes, and true if the migration has begun. Before that, it writes them.
+/// Returns the files of the nodes, and true if the migration has begun. Until then, creates them from the given properties
+/// and writes them to the folder. Afterwards, creates them from the folder's originals, and refuses another layout.
 fn node_files(
     folder: &mut Folder,
     values: &OptionValues,
@@ -321,12 +324,13 @@ fn node_files(
     let settings = target.settings(source, context)?;
     let jaas = properties.jaas_files(source.zookeeper.zk_jaas.as_deref())?;
     let config = options.layout.options(target, &settings, options.layout.voters.clone(), model, jaas);
+    // An error here matters only if the migration has not begun.
     let sources = properties.read(context);
 
     let is_prepared = folder.node_files().next().is_some();
     // After the clean-up, only the absence of brokers shows that ZooKeeper is no longer used.
-    let is_abandoned = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());
-    if is_prepared && (is_abandoned || has_begun(sources.as_deref().unwrap_or_default(), model)) {
+    let is_zookeeper_unused = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());
+    if is_prepared && (is_zookeeper_unused || has_begun(sources.as_deref().unwrap_or_default(), model)) {
         if let Some(name) = LAYOUT.iter().find(|name| values.get(name) != folder.stored.options.get(name)) {
             let error =
                 CliError::new(Kind::Condition, format!("cannot change --{name}: the migration has begun"));

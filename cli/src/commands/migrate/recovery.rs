@@ -169,6 +169,7 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
             () = signals.next() => Err(CliError::new(Kind::Interrupted, "interrupted")),
         };
         cluster.end().await;
+        // The report lists the systems in the reverse order of their runs.
         rows.splice(0..0, measured?.map(|(killed, rounds)| Recovery::of(system, killed, &rounds)));
     }
 

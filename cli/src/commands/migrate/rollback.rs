@@ -149,6 +149,8 @@ pub async fn run(command: &RollbackCommand, context: &mut Context) -> Result<Exi
     }
 }
 
+/// Prints the steps back to ZooKeeper, from the phase in `--from` or else the one that was reached. Notes the metadata
+/// that would be lost, if both ZooKeeper and the metadata log are given.
 async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliError> {
     let RollbackArgs { from, runbook: options, show: shown, .. } = args;
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };

@@ -78,18 +78,16 @@ impl RunbookArgs {
             return Ok(self.layout.voters.clone());
         }
 
-        let files = fs::read_dir(self.folder(Stage::Controllers))
-            .into_iter()
-            .flatten()
-            .filter_map(|entry| Some(entry.ok()?.path()));
-        let lists = files
-            .filter_map(|path| SettingsFile::read(&path).and_then(Properties::of_file).ok())
-            .map(|file| {
-                let voters = file.list("controller.quorum.voters");
-                voters.into_iter().filter_map(|voter| voter.parse().ok()).collect::<Vec<Voter>>()
-            });
-        if let Some(voters) = lists.into_iter().find(|voters| !voters.is_empty()) {
-            return Ok(voters);
+        // A directory, file or voter that cannot be read is skipped.
+        let entries = fs::read_dir(self.folder(Stage::Controllers)).into_iter().flatten();
+        let paths = entries.filter_map(|entry| Some(entry.ok()?.path()));
+        let files = paths.filter_map(|path| SettingsFile::read(&path).and_then(Properties::of_file).ok());
+        for file in files {
+            let listed = file.list("controller.quorum.voters");
+            let voters: Vec<Voter> = listed.into_iter().filter_map(|voter| voter.parse().ok()).collect();
+            if !voters.is_empty() {
+                return Ok(voters);
+            }
         }
 
         let Some(client) = metadata.client(context)? else { return Ok(Vec::new()) };

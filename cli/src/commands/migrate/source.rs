@@ -100,7 +100,7 @@ impl SourceArgs {
     /// # Errors
     /// No source was specified, it cannot be read, or it contains no Kafka cluster.
     pub async fn tree(&self, context: &mut Context) -> Result<Dump, CliError> {
-        let (source, neighbours) = if self.zookeeper.is_given() {
+        let (source, possible_chroots) = if self.zookeeper.is_given() {
             self.live(context).await?
         } else if let Some(path) = &self.zk_dump {
             (self.dump(path)?, Vec::new())
@@ -112,7 +112,7 @@ impl SourceArgs {
 
         if source.tree.get("/brokers").is_none() {
             let error = CliError::failed(format!("there is no Kafka cluster in {}", source.from));
-            let hint = match &neighbours[..] {
+            let hint = match &possible_chroots[..] {
                 [] if !self.is_live() => {
                     "specify the chroot with --chroot: it is the part from the first / in zookeeper.connect"
                         .to_owned()

@@ -86,6 +86,8 @@ impl<'a> StateReader<'a> {
         Ok(Facts { verdict: Some(inputs.verdict()), ..facts })
     }
 
+    /// Reads ZooKeeper, the controllers, the metadata log and the brokers, as far as they are given. Returns the facts, and the
+    /// data that the checks need.
     async fn read(&mut self, context: &mut Context, depth: Depth) -> Result<(Facts, CompleteData), CliError> {
         // The files may belong to a different cluster, so the current context is not used with them.
         let has_zookeeper_files = self.source.has_tree() && !self.source.is_live();
@@ -110,12 +112,17 @@ impl<'a> StateReader<'a> {
             Some(client) => Some(controllers(&client).await),
             None => None,
         };
+        // Planned controllers do not run before the migration, so their silence is not reported.
         let is_not_started = self.metadata.is_planned
             && self.metadata.is_live()
             && whole.zookeeper.as_ref().is_some_and(|(_, model)| is_before_migration(model))
-            && quorum.take_if(|(_, nodes)| !nodes.iter().any(Node::is_running)).is_some();
-        let is_led = quorum.as_ref().is_some_and(|(quorum, _)| quorum.leader.is_some());
-        if self.metadata.is_live() && !is_led {
+            && quorum.as_ref().is_some_and(|(_, nodes)| !nodes.iter().any(Node::is_running));
+        if is_not_started {
+            quorum = None;
+        }
+
+        let has_leader = quorum.as_ref().is_some_and(|(quorum, _)| quorum.leader.is_some());
+        if self.metadata.is_live() && !has_leader {
             let refusal = quorum.as_ref().and_then(|(quorum, _)| quorum.refusal.as_deref());
             let reason = refusal.unwrap_or("the controllers report no leader");
             if !is_not_started {
@@ -140,6 +147,8 @@ impl<'a> StateReader<'a> {
         Ok((facts, whole))
     }
 
+    /// Reads ZooKeeper into `facts`, and returns its data. Returns `None` if it is not given or is unreachable; the latter is
+    /// recorded as an outage in `facts` and `self`.
     async fn read_zookeeper(
         &mut self,
         context: &mut Context,
@@ -204,6 +213,8 @@ impl<'a> StateReader<'a> {
         }
     }
 
+    /// Adds the brokers and their health to `facts`, or one unreachable node if none answers. Fails if they do not belong to
+    /// `cluster`, which is the cluster id in ZooKeeper.
     async fn query_brokers(
         &self,
         context: &mut Context,

@@ -130,6 +130,8 @@ struct Status {
 }
 
 impl Status {
+    /// Builds the status. The next step is an upgrade if one is due, else the step of the folder's script, else the one that
+    /// the assessment advises.
     fn of(facts: &Facts, assessment: &Assessment, inputs: &Inputs) -> Self {
         let is_leaderless = facts.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none());
         let meaning = |phase| match phase {
@@ -171,6 +173,7 @@ impl Status {
         }
     }
 
+    /// Writes the phase and the next step, and then the problems, the route, the nodes and the evidence.
     fn write_one(&self, page: &mut Page) {
         let phase = match (self.phase, self.name, self.meaning) {
             (Some(letter), Some(name), Some(meaning)) => format!("{letter} {name}: {meaning}"),
@@ -289,7 +292,8 @@ async fn show_once(
     Ok(if is_troubled { Exit::CONDITION } else { exit })
 }
 
-/// Waits until the requested phase is reached, and prints the status.
+/// Polls until the requested phase is reached, and prints the status. Also prints it before giving up: with
+/// [`Exit::CONDITION`] after an alarm in two polls in a row, or with an error at the timeout.
 async fn wait_for_phase(
     wanted: Phase,
     interval: Duration,
@@ -314,7 +318,8 @@ async fn wait_for_phase(
 
         // There may be no controller for a moment during a failover, so an alarm must occur twice.
         let is_alarm = alarms().any(|alarm| !alarm.is_broker_down());
-        let is_aborted = std::mem::replace(&mut was_alarm, is_alarm) && is_alarm;
+        let is_aborted = was_alarm && is_alarm;
+        was_alarm = is_alarm;
         if is_aborted || began.elapsed() + interval > wait_timeout {
             // The findings explain the failure. The last poll is shown if they cannot be read.
             let facts = reader.read_with_verdict(inputs, context).await.unwrap_or(facts);
@@ -328,14 +333,14 @@ async fn wait_for_phase(
 
         let shows_condition = is_in_phase || reader.outage.is_some() || alarms().next().is_some();
         let awaits_controllers = wanted > Phase::ZooKeeper && assessment.phase == Some(Phase::ZooKeeper);
-        let next = if shows_condition && let Some(condition) = unmet_condition {
+        let waiting_for = if shows_condition && let Some(condition) = unmet_condition {
             condition
         } else if awaits_controllers && let Some(controller) = silent_controller(&facts) {
             controller
         } else {
             assessment.next.clone()
         };
-        context.note(&format!("{}; {next}", name(assessment.phase)));
+        context.note(&format!("{}; {waiting_for}", name(assessment.phase)));
         tokio::time::sleep(interval).await;
     }
 }

@@ -298,6 +298,8 @@ fn keep_known_differences(
     now.into_iter().filter(was_there).collect()
 }
 
+/// Compares ZooKeeper with the metadata log at the last offset that was written to ZooKeeper. If the command line names
+/// brokers, also compares them with the end of the log. Reasons why the result is incomplete go to `comparison.open`.
 async fn compare(
     sides: &ComparisonArgs<'_>,
     mask: &Mask,
@@ -328,13 +330,13 @@ async fn compare(
         ));
     }
 
-    let controllers = sides.metadata.cluster_id(context).await?;
-    comparison.with_cluster(&model, controllers.as_deref());
+    let kraft_cluster_id = sides.metadata.cluster_id(context).await?;
+    comparison.with_cluster(&model, kraft_cluster_id.as_deref());
     if nodes::is_named(context) {
         let client = context.client().await?;
         let reported = broker_data::request_all(&client).await?;
-        let end = log.image_at(log.end).map_err(|error| failed(error.into()))?;
-        comparison.with_brokers(&reported, &end, controllers.as_deref());
+        let latest_image = log.image_at(log.end).map_err(|error| failed(error.into()))?;
+        comparison.with_brokers(&reported, &latest_image, kraft_cluster_id.as_deref());
     }
     Ok(ComparisonState { comparison, cut, behind, zxid: source.zxid, is_final })
 }
@@ -353,12 +355,15 @@ fn failed(error: VerifyError) -> CliError {
     CliError::failed("cannot compare ZooKeeper with the metadata log").caused_by(error).hint(hint)
 }
 
+/// Converts a comparison to its output, with a verdict and remedies.
 fn verification(state: ComparisonState) -> Verification {
     let Comparison { differences, brokers, open, compared } = state.comparison;
-    let verdict = match (differences.is_empty() && brokers.is_empty(), open.is_empty()) {
-        (false, _) => Verdict::Different,
-        (true, false) => Verdict::Incomplete,
-        (true, true) => Verdict::Equal,
+    let verdict = if !differences.is_empty() || !brokers.is_empty() {
+        Verdict::Different
+    } else if open.is_empty() {
+        Verdict::Equal
+    } else {
+        Verdict::Incomplete
     };
 
     let of_zookeeper = |verify::Difference { kind, name, field, other, kraft }| Difference {

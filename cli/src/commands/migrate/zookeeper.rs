@@ -118,6 +118,8 @@ impl ZooKeeperArgs {
         }))
     }
 
+    /// Returns the tunnel and TLS options for ZooKeeper, from the `zookeeper.ssl.*` keys of `config` and the `--zk-tls-*` files.
+    /// Each of these files overrides its key and enables TLS.
     fn connection(
         &self,
         config: Option<&Properties>,

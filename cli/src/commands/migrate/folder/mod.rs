@@ -237,7 +237,8 @@ impl Folder {
             .hint("check the address and the chroot; use a new folder for another cluster"))
     }
 
-    /// Like [`FolderArg::resolve`], without warnings.
+    /// Merges the stored options with the typed ones, which take precedence, and selects their brokers. The stored addresses
+    /// are added only for a run that uses the live ensemble or brokers. Unlike [`FolderArg::resolve`], prints no warnings.
     pub fn resolve(
         &self,
         typed: &OptionValues,
@@ -248,6 +249,7 @@ impl Folder {
         let given = options.overridden_by(typed);
         let uses_ensemble = given.has_ensemble() || (reach == Reach::Cluster && !given.has_source());
 
+        // Drop the stored addresses that the options replace or do not need.
         let mut addresses = addresses.clone();
         if given.has_source() {
             addresses.remove("zookeeper");
@@ -261,7 +263,7 @@ impl Folder {
 
         let mut values = options.clone();
         if uses_ensemble || given.has_brokers() {
-            // Unlike a single broker, all of them together are reachable during a restart.
+            // The stored list of all brokers wins over the stored option, because a single broker is down during its restart.
             values = addresses.overridden_by(options);
             values.set("bootstrap-server", addresses.get("bootstrap-server").first().map(String::as_str));
         }

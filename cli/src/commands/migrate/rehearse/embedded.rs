@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::context::dev_clusters::ClusterFromMetadata;
 use crate::error::{CliError, Exit};
 
-/// Starts the cluster.
+/// Converts ZooKeeper's metadata to a temporary KRaft snapshot, and lets `start_copy` start a cluster from it.
 pub(super) async fn run(
     args: RehearseArgs,
     start_copy: impl AsyncFnOnce(ClusterFromMetadata, &mut Context) -> Result<Exit, CliError>,

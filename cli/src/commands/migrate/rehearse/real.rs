@@ -12,7 +12,8 @@ use crate::commands::migrate::rehearsal_error::rehearsal_error;
 use crate::commands::prelude::*;
 use crate::process::signals::Signals;
 
-/// Runs the migration forward, back, and to the end.
+/// Runs the migration forward, back, and to the end, with the distribution in `kafka`. Exits with [`Exit::CONDITION`] if it
+/// does not finish or a check blocks it.
 pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context) -> Result<Exit, CliError> {
     let kafka = Distribution::open(kafka).map_err(rehearsal_error)?;
     if args.port == Some(0) {
