@@ -127,11 +127,17 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     }
 
+    // Before an unclean election, the replicas are reordered so that the most complete one is elected.
     let moves =
         if args.unclean { most_complete_first(&client, &named.topics, &pending).await } else { Vec::new() };
+    // These predictions remain in a dry run. After an election, the real leaders replace them.
     let mut known_leaders: BTreeMap<String, _> =
-        moves.iter().map(|one| (one.partition.to_string(), Some(one.to[0].0))).collect();
-    let mut changes = Vec::from_iter((!moves.is_empty()).then(|| Change::from(moves)));
+        moves.iter().map(|reorder| (reorder.partition.to_string(), Some(reorder.to[0].0))).collect();
+
+    let mut changes = Vec::new();
+    if !moves.is_empty() {
+        changes.push(Change::from(moves));
+    }
     changes.push(Change::ElectLeaders(election, pending.clone()));
     let topics: BTreeSet<String> = pending.iter().map(|name| name.topic.to_string()).collect();
     let reviewed = change::review(
@@ -142,7 +148,8 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
 
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         let needless = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
-        let is_sent = sent.steps == reviewed.intent().changes.len();
+        // The election is the last step.
+        let is_election_sent = sent.steps == reviewed.intent().changes.len();
         report.items.retain_mut(|row| {
             let target =
                 Target::Partition(TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)));
@@ -153,7 +160,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
                     ElectionOutcome::Elected
                 };
             }
-            row.outcome == ElectionOutcome::Unchanged || (is_sent && sent.is_made(&target))
+            row.outcome == ElectionOutcome::Unchanged || (is_election_sent && sent.is_made(&target))
         });
     })
     .await?;

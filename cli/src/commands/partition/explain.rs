@@ -84,7 +84,8 @@ impl Item for PartitionExplanation {
 
 published!(PartitionExplanation, "partition explain");
 
-/// Runs `kr partition explain`.
+/// Runs `kr partition explain`: observes the replicas of the selected or unhealthy partitions twice, `--interval` apart, and
+/// explains each partition.
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let mut report = Report::default();
@@ -126,6 +127,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let began = Instant::now();
     let before = observe::replicas(&client, &named.topics, &named.partitions, silent).await;
     tokio::time::sleep(args.interval).await;
+    // The pause does not count against the timeout.
     client.options().deadline.extend(args.interval);
 
     // Leaders and ISRs may have changed between the two requests, so use the newer state.
@@ -206,6 +208,8 @@ fn without_replicas(name: &TopicPartition, topics: &[Topic]) -> Option<Partition
     })
 }
 
+/// Explains a partition from two observations of its replicas, taken `between` apart. Returns `None` if the second one
+/// lacks the partition.
 fn row(
     topic_partition: &TopicPartition,
     [before, now]: [&Replicas; 2],

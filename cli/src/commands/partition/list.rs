@@ -76,10 +76,11 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         let name: Arc<str> = topic.name.as_str().into();
         let is_wanted = |partition: &&Partition| args.health.wants(facts.judge(topic, partition));
         for partition in topic.partitions.iter().filter(is_wanted) {
-            let is_led = args.leader.is_none_or(|id| partition.leader.is_some_and(|leader| leader.0 == id));
-            let is_on_broker =
+            let matches_leader =
+                args.leader.is_none_or(|id| partition.leader.is_some_and(|leader| leader.0 == id));
+            let matches_broker =
                 args.broker.is_none_or(|id| partition.replicas.iter().any(|node| node.0 == id));
-            if is_led && is_on_broker {
+            if matches_leader && matches_broker {
                 wanted.push((TopicPartition::new(Arc::clone(&name), partition.id), partition));
             }
         }
@@ -88,7 +89,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let partitions: Vec<TopicPartition> =
         wanted.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
     // Only a replica outside the ISR can be eligible. One other partition shows whether the cluster reports them at all.
-    let asked = wanted.first().into_iter().chain(wanted.iter().filter(|(_, at)| !is_in_sync(at)));
+    let out_of_sync = wanted.iter().filter(|(_, partition)| !is_in_sync(partition));
+    let asked = wanted.first().into_iter().chain(out_of_sync);
     let mut names: Vec<&str> = asked.map(|(name, _)| &*name.topic).collect();
     names.dedup();
     let (ends, eligible) = tokio::join!(Ends::of(&client, &partitions), client.eligible_replicas(&names));
@@ -105,6 +107,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         ),
     };
     report.items = wanted.iter().map(row).collect();
+
+    // In-sync partitions that were not asked about get empty lists, if the cluster reports such lists.
     if let Some(sample) = eligible.iter().flat_map(|all| all.values()).next() {
         let in_sync =
             report.items.iter_mut().zip(&wanted).filter(|(_, (_, partition))| is_in_sync(partition));
@@ -116,6 +120,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         }
     }
 
+    // A filter by health may miss partitions if the state is unconfirmed, so doubts are failures then.
     if !args.health.wants_all() {
         report.failures.extend(unconfirmed::doubts(&client).await);
     } else {

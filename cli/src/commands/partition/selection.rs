@@ -80,10 +80,11 @@ impl PartitionSelection {
             }
         }
 
-        let whole: BTreeSet<&String> = self.topics.iter().collect();
-        let whole = named.topics.iter().filter(|topic| whole.contains(&topic.name));
-        failures.extend(whole.clone().filter_map(|topic| self.partitions.as_ref()?.missing(topic)));
-        named.partitions.extend(measure::selected_partitions(whole, self.partitions.as_ref()));
+        let topic_names: BTreeSet<&String> = self.topics.iter().collect();
+        let selected_by_topic = named.topics.iter().filter(|topic| topic_names.contains(&topic.name));
+        failures
+            .extend(selected_by_topic.clone().filter_map(|topic| self.partitions.as_ref()?.missing(topic)));
+        named.partitions.extend(measure::selected_partitions(selected_by_topic, self.partitions.as_ref()));
         named.partitions.sort();
         named.partitions.dedup();
         Ok(named)

@@ -66,40 +66,43 @@ pub struct ComparisonResult {
     pub differences: Vec<BatchDifferenceRow>,
 }
 
-/// Compares copies with the leader's log, up to the end of the shortest one.
+/// Compares copies with the leader's log, up to the end of the shortest one. Reports the first difference of each copy.
 pub fn compare(leader: &[BatchRow], copies: &BTreeMap<i32, Vec<BatchRow>>) -> ComparisonResult {
-    let ends = [leader].into_iter().chain(copies.values().map(Vec::as_slice));
-    let Some(reach) = ends.map(|marks| marks.last().map(|mark| mark.last_offset)).min().flatten() else {
+    let logs = [leader].into_iter().chain(copies.values().map(Vec::as_slice));
+    let last_offsets = logs.map(|batches| batches.last().map(|batch| batch.last_offset));
+    // An empty log yields `None`, which is the minimum. Nothing can be compared then.
+    let Some(last_common) = last_offsets.min().flatten() else {
         return ComparisonResult::default();
     };
 
-    let within = |marks: &[BatchRow]| {
-        marks.iter().filter(|mark| mark.base_offset <= reach).copied().collect::<Vec<_>>()
+    let common_part = |batches: &[BatchRow]| {
+        batches.iter().filter(|batch| batch.base_offset <= last_common).copied().collect::<Vec<_>>()
     };
     // A batch beyond the common end may be missing in some copies.
-    let reaches_past = |mark: Option<&BatchRow>| mark.is_some_and(|mark| mark.last_offset > reach);
+    let reaches_past = |batch: Option<&BatchRow>| batch.is_some_and(|batch| batch.last_offset > last_common);
     let differs = |one: Option<&BatchRow>, other: Option<&BatchRow>| {
         one != other && !reaches_past(one) && !reaches_past(other)
     };
 
-    let expected = within(leader);
+    let expected = common_part(leader);
     let mut compared = ComparisonResult::default();
-    for (broker, marks) in copies {
-        let copy = within(marks);
+    for (broker, batches) in copies {
+        let copy = common_part(batches);
         let longer = expected.len().max(copy.len());
         let first_difference = (0..longer).find(|at| differs(expected.get(*at), copy.get(*at)));
         if let Some(at) = first_difference {
             let leader = expected.get(at).copied();
             let replica = copy.get(at).copied();
-            let offset = leader.iter().chain(&replica).map(|mark| mark.base_offset).min().unwrap_or(reach);
+            let offset =
+                leader.iter().chain(&replica).map(|batch| batch.base_offset).min().unwrap_or(last_common);
             compared.differences.push(BatchDifferenceRow { broker: *broker, offset, leader, replica });
         }
     }
 
-    let whole = expected.iter().filter(|mark| mark.last_offset <= reach);
-    compared.batches = whole.clone().count() as u64;
-    compared.bytes = whole.map(|mark| mark.bytes as u64).sum();
-    compared.next = Some(Offset(reach + 1));
+    let fully_compared = expected.iter().filter(|batch| batch.last_offset <= last_common);
+    compared.batches = fully_compared.clone().count() as u64;
+    compared.bytes = fully_compared.map(|batch| batch.bytes as u64).sum();
+    compared.next = Some(Offset(last_common + 1));
     compared
 }
 

@@ -108,7 +108,8 @@ impl Item for PartitionVerifyRow {
 
 published!(PartitionVerifyRow, "partition verify");
 
-/// Runs `kr partition verify`.
+/// Runs `kr partition verify`: compares the replicas of one partition after the other. Exits with [`Exit::CONDITION`] if
+/// those of a topic without compaction differ and no comparison failed.
 pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.selection.is_empty() {
         return Err(CliError::usage("specify a partition")
@@ -129,13 +130,13 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     let partition = |topic_partition: &TopicPartition| {
         topics.get(&*topic_partition.topic)?.partition(topic_partition.partition)
     };
-    let leader = |topic_partition: &TopicPartition| {
+    let live_leader = |topic_partition: &TopicPartition| {
         partition(topic_partition)?.leader.filter(|leader| live.contains(leader))
     };
     let led: Vec<TopicPartition> = named
         .partitions
         .iter()
-        .filter(|topic_partition| leader(topic_partition).is_some())
+        .filter(|topic_partition| live_leader(topic_partition).is_some())
         .cloned()
         .collect();
     let ends = Ends::of(&client, &led).await;
@@ -144,11 +145,13 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     // The sizes serve only the progress bar, which is not worth the wait for a silent broker.
     let sized: Vec<&Topic> = if silent.is_empty() { topics.values().copied().collect() } else { Vec::new() };
     let (bytes, _) = ReplicaBytes::of(&client, &sized).await;
-    let total =
-        led.iter().filter_map(|topic_partition| bytes.get(leader(topic_partition)?, topic_partition)).sum();
-    let mut progress = context.start_progress(total, "comparing replicas");
+    let total_bytes = led
+        .iter()
+        .filter_map(|topic_partition| bytes.get(live_leader(topic_partition)?, topic_partition))
+        .sum();
+    let mut progress = context.start_progress(total_bytes, "comparing replicas");
 
-    let mut done = 0;
+    let mut done_bytes = 0;
     for topic_partition in &named.partitions {
         let found = partition(topic_partition);
         let Some(job) = found.and_then(|found| job(topic_partition, found, &live, &ends, args.last)) else {
@@ -157,10 +160,11 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
         };
 
         let policy = policies.get(&*topic_partition.topic);
-        let mut row = job.row(policy.is_some_and(|policy| policy.contains("compact")));
+        let is_compacted = policy.is_some_and(|policy| policy.contains("compact"));
+        let mut row = job.row(is_compacted);
         let outcome =
-            job.compare(&client, &mut row, |bytes| progress.set(done + bytes, &mut context.io)).await;
-        done += row.bytes;
+            job.compare(&client, &mut row, |bytes| progress.set(done_bytes + bytes, &mut context.io)).await;
+        done_bytes += row.bytes;
         match outcome {
             Ok(()) => report.items.push(row),
             Err(error) => report.failures.push(Failure::of(topic_partition.to_string(), &error)),
@@ -288,7 +292,7 @@ impl PartitionComparison {
         Ok(())
     }
 
-    /// Reads every replica at this offset, all at once.
+    /// Reads every replica at this offset, all at once. Returns the committed batches of each, by broker id.
     async fn parts(
         &self,
         client: &Client,
@@ -316,9 +320,9 @@ impl PartitionComparison {
             let part: ReplicaLogPart = read?.remove(&self.topic_partition).ok_or_else(left_out)??;
             let below =
                 part.high_watermark.map_or(self.below, |high_watermark| high_watermark.min(self.below));
-            let marks =
+            let batches =
                 summarize_batches(&part.batches, at, below).map_err(|error| unread(error.to_string()))?;
-            parts.insert(broker.0, marks);
+            parts.insert(broker.0, batches);
         }
         Ok(parts)
     }
