@@ -12,6 +12,8 @@ use crate::context::open_change::record_completed_part;
 use crate::error::CliError;
 
 /// Sends each action, and replaces the items of those that fail by failures. `is_of` says if an item is about a connector.
+///
+/// Undo data is recorded after each action, so the result has none. The error of an only action is returned instead.
 pub async fn send<T>(
     context: &mut Context,
     connect: &Connect,
@@ -22,7 +24,7 @@ pub async fn send<T>(
     let mut changes = BTreeMap::new();
     let mut outage: Option<kr_connect::Error> = None;
     for (name, action) in actions {
-        // Each further request would wait as long.
+        // Nothing more is sent after the workers were unavailable, because each request would wait as long.
         let sent = match &outage {
             Some(error) => {
                 Err(Failure::new("NOT_SENT", name, format!("did not change connector \"{name}\": {error}")))

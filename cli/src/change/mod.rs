@@ -277,8 +277,9 @@ pub async fn carry_out<T>(
     .map(|()| true)
 }
 
-/// Closes the journal entry of a change, and marks failures with an unknown outcome. It is not generic, so that it is
-/// compiled once.
+/// Closes the journal entry of a change, and marks failures with an unknown outcome. Returns the error in `sent`, if any.
+///
+/// `undone` is the id of the journal entry that the change undoes. It is not generic, so that it is compiled once.
 fn record_result(
     context: &mut Context,
     undone: Option<&str>,
@@ -287,6 +288,7 @@ fn record_result(
     failed: &mut [Failure],
 ) -> Result<(), CliError> {
     let mut entry = context.open_change.take();
+    // Undo data of the parts that were completed.
     let so_far = entry.as_mut().and_then(|entry| entry.so_far.take());
     let (outcome, failures, undo) = match &sent {
         Ok(undo) => {
@@ -368,7 +370,8 @@ impl Servers {
     }
 }
 
-/// Checks a change against the options, the context and the user's answer. Returns `None` for a dry run.
+/// Checks a change against the options, the context and the user's answer, and then lets the guards of the servers pass its
+/// operations. A dry run prints the verdict, checks the user's rights, and returns `None`.
 async fn check_and_confirm(
     context: &mut Context,
     review: &Review,
@@ -460,9 +463,9 @@ fn ask_if_required(
     service: Option<&str>,
 ) -> Result<(), CliError> {
     let is_protected = context.config.safety.protects(&review.operations);
-    let is_typed = is_protected || context.config.safety.type_name;
-    let typed = is_typed.then(|| match review.targets.as_slice() {
-        [one] => one.clone(),
+    let must_type_name = is_protected || context.config.safety.type_name;
+    let name_to_type = must_type_name.then(|| match review.targets.as_slice() {
+        [only_target] => only_target.clone(),
         _ => context.config.context_name().unwrap_or("yes").to_owned(),
     });
 
@@ -471,7 +474,7 @@ fn ask_if_required(
         action: &review.action,
         effects: &review.effects,
         cluster_id,
-        type_to_agree: typed.as_deref(),
+        type_to_agree: name_to_type.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };
 

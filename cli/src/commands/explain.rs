@@ -47,7 +47,8 @@ impl Item for CauseRow {
 
 published!(CauseRow, "explain");
 
-/// Runs `kr explain`.
+/// Runs `kr explain`: prints the causes that concern the named object, or all causes. Exits with [`Exit::CONDITION`] if one
+/// of them is an alarm.
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let expected_denials = context.config.expectations.denied.clone();
@@ -66,10 +67,13 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let subjects = args.name.as_deref().map(|name| subjects(&facts, name));
     let matches_nothing = subjects.as_ref().is_some_and(Vec::is_empty);
-    let unknown = if matches_nothing { args.name.as_deref() } else { None };
-    // A group is not listed while it has no coordinator.
-    facts.unread_groups.extend(unknown.map(Into::into));
-    let subjects = unknown.map(|name| vec![Subject::Group(name.into())]).or(subjects);
+    let unknown_name = if matches_nothing { args.name.as_deref() } else { None };
+    // A group is not listed while it has no coordinator, so an unknown name is diagnosed as a group.
+    facts.unread_groups.extend(unknown_name.map(Into::into));
+    let subjects = match unknown_name {
+        Some(name) => Some(vec![Subject::Group(name.into())]),
+        None => subjects,
+    };
 
     let causes = match &subjects {
         Some(subjects) => causes_of_all(subjects, facts, context),
@@ -80,7 +84,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         }
     };
     let failures = gaps.failures(&wanted.data);
-    if let Some(name) = unknown {
+    if let Some(name) = unknown_name {
         let message = format!("no partition, topic, group or node \"{name}\" was found");
         if causes.is_empty() && failures.is_empty() {
             return Err(
@@ -91,14 +95,14 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     }
 
     let is_for_people = matches!(context.view.format, Format::Table | Format::Wide);
-    if is_for_people && causes.is_empty() && !failures.is_empty() && unknown.is_none() {
+    if is_for_people && causes.is_empty() && !failures.is_empty() && unknown_name.is_none() {
         context.io.print("no alarms in what could be checked\n")?;
     }
     let exit =
         context.show(&Report { failures, ..Report::of(causes.iter().map(CauseRow::from).collect()) })?;
     hint_at_expected_denials(&gaps.denied(), context);
     excused.describe().iter().for_each(|sentence| context.note(sentence));
-    if unknown.is_none() {
+    if unknown_name.is_none() {
         for subject in subjects.iter().flatten() {
             context.note(&format!("details: `{}`", details(subject)));
         }

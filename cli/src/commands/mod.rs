@@ -424,7 +424,7 @@ async fn run_offset(command: OffsetCommand, context: &mut Context) -> Result<Exi
     }
 }
 
-/// Runs a command.
+/// Runs a command. Unless it handles them itself, an interrupt stops it, and `--timeout` becomes its deadline.
 pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliError> {
     let outcome = match command {
         // These commands handle interrupts themselves.
@@ -491,6 +491,8 @@ async fn wait_past_deadline(deadline: &Deadline) {
     }
 }
 
+/// Calls the function of a command, without handling interrupts.
+///
 /// The future of each command is allocated on the heap, because together they would exceed the stack of a thread.
 async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit, CliError> {
     match command {

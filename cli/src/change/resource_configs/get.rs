@@ -138,8 +138,7 @@ pub async fn run(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let synonyms = ConfigDetail { synonyms: true, ..ConfigDetail::default() };
-    let detail = ConfigDetail { documentation: true, ..synonyms };
+    let detail = ConfigDetail { synonyms: true, documentation: true, ..ConfigDetail::default() };
     let mut report = Report { failures, ..Report::default() };
     for (target, configs) in client.describe_all_configs(targets, detail).await? {
         let mut configs = match configs {
@@ -149,6 +148,7 @@ pub async fn run(
                 continue;
             }
         };
+
         // The cluster-wide defaults only have the keys that are set.
         if target == ConfigTarget::BrokerDefault && !select.keys.is_empty() {
             let with_defaults = edit::describe(&client, std::slice::from_ref(&target)).await?;
@@ -161,9 +161,10 @@ pub async fn run(
         for key in select.keys.iter().filter(|key| !configs.iter().any(|config| config.name == **key)) {
             context.warn(&format!("warning: {}", unknown_key::warning(&target, key, &configs)));
         }
-        let own = target.own_source();
+
+        let own_source = target.own_source();
         let is_wanted = |config: &ConfigEntry| match select.keys.as_slice() {
-            [] => select.all || config.source == own,
+            [] => select.all || config.source == own_source,
             keys => keys.contains(&config.name),
         };
         report.items.extend(

@@ -160,6 +160,7 @@ impl RuleArgs {
             );
         }
 
+        // The idempotent role needs the cluster resource even without --cluster. --op does not apply to it then.
         let is_cluster_implied = self.roles.idempotent && !self.resources.cluster;
         if is_cluster_implied {
             resources.push((ResourceType::Cluster, CLUSTER_NAME));
@@ -169,10 +170,10 @@ impl RuleArgs {
                 .hint("use --topic, --group, --cluster, --transactional-id, --token or --user"));
         }
 
-        let needed = self.roles.operations();
+        let role_operations = self.roles.operations();
         let mut subjects = Vec::new();
         for (kind, name) in resources {
-            let by_role = needed.iter().filter(|(resource_type, _)| *resource_type == kind);
+            let by_role = role_operations.iter().filter(|(resource_type, _)| *resource_type == kind);
             let mut operations: Vec<AclOperation> = by_role.map(|(_, operation)| *operation).collect();
             let is_implied = is_cluster_implied && kind == ResourceType::Cluster;
             if !is_implied {

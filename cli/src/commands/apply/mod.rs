@@ -136,7 +136,8 @@ struct Planned {
     accepted: Option<BTreeSet<String>>,
 }
 
-/// Runs `kr apply`.
+/// Runs `kr apply`: plans the changes, lets the cluster validate them, and makes them. With `--plan-out`, it does a dry run
+/// and saves the plan.
 pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
     if let Some(path) = &args.plan_out {
         plan_file::check_replaceable(path)?;
@@ -151,12 +152,14 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     let mut steps = Intent::default();
     if planned.failures.is_empty() {
         all_batches = batches(&client, &planned.changes).await?;
+        // Passwords that need a program or a question are not resolved yet.
         let passwords = passive_passwords(&mut planned, context);
         let password = |user: &str| match passwords.get(user) {
             Some(password) => Password::Known(password.clone()),
             None => Password::Deferred(planned.password_sources[user].clone()),
         };
         steps = intent::of(&client, &all_batches, planned.throttle, &password, context).await?;
+
         let (_, rejected) = results(&all_batches, &mut validate(&client, &steps.changes).await?);
         planned.impossible.extend(rejected);
     }

@@ -53,11 +53,12 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client_to_change().await?;
     let brokers = BrokerSet::ids(&args.brokers);
     let topics = client.list_topics().await?;
-    let has_replicas =
-        |id| topics.iter().flat_map(|topic| &topic.partitions).any(|at| at.replicas.contains(id));
-    if let Some(id) =
-        brokers.iter().find(|id| client.view().brokers().all(|it| it.id != **id) && !has_replicas(id))
-    {
+    let is_listed = |id| client.view().brokers().any(|broker| broker.id == id);
+    let has_replicas = |id| {
+        topics.iter().flat_map(|topic| &topic.partitions).any(|partition| partition.replicas.contains(id))
+    };
+    // A broker that is down is not listed, but still has replicas.
+    if let Some(id) = brokers.iter().find(|id| !is_listed(**id) && !has_replicas(id)) {
         return Err(CliError::failed(format!("there is no broker {id}"))
             .hint("list the brokers with `kr broker list`"));
     }
@@ -69,24 +70,26 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
     let intent = Intent {
         changes: Change::reorder_and_elect(&planned),
         action: Some(format!("move the leadership off broker {}", comma_separated(&brokers))),
-        targets: Some(planned.iter().map(|(one, _)| one.partition.to_string()).collect()),
+        targets: Some(planned.iter().map(|(reorder, _)| reorder.partition.to_string()).collect()),
         ..Intent::default()
     };
     let reviewed = change::review(context, intent).await?;
 
     let mut report = Report { failures, ..Report::default() };
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        let needless = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
-        let is_made = |target| sent.is_made(&target) || needless.contains(&target);
-        let is_elected = sent.steps == reviewed.intent().changes.len();
-        let made =
-            planned.iter().filter(|(one, _)| is_elected && is_made(Target::Partition(one.partition.clone())));
-        report.items.extend(made.map(|(one, leader)| DemotionRow {
-            topic: one.partition.topic.to_string(),
-            partition: one.partition.partition.0,
-            leader_before: leader.map(|id| id.0),
-            leader: one.to[0].0,
-            replicas: ids(&one.to),
+        let already_elected = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
+        let is_made = |target| sent.is_made(&target) || already_elected.contains(&target);
+        // The election is the last step.
+        let is_election_sent = sent.steps == reviewed.intent().changes.len();
+        let made = planned
+            .iter()
+            .filter(|(reorder, _)| is_election_sent && is_made(Target::Partition(reorder.partition.clone())));
+        report.items.extend(made.map(|(reorder, leader_before)| DemotionRow {
+            topic: reorder.partition.topic.to_string(),
+            partition: reorder.partition.partition.0,
+            leader_before: leader_before.map(|id| id.0),
+            leader: reorder.to[0].0,
+            replicas: ids(&reorder.to),
         }));
     })
     .await?;

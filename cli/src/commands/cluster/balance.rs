@@ -80,7 +80,7 @@ pub async fn run(args: &BalanceArgs, context: &mut Context) -> Result<Exit, CliE
     context.show(&report)
 }
 
-/// Returns a row per broker, and the rack of each.
+/// Returns a row per broker, and the rack of each. Log directories that cannot be read become failures of the report.
 async fn brokers(
     client: &Client,
     report: &mut Report<BrokerBalanceRow>,
@@ -106,7 +106,7 @@ async fn brokers(
         let load = loads.get(&broker.id).copied().unwrap_or_default();
         let bytes = match directories.remove(&broker.id) {
             Some(Ok(found)) => {
-                // A failed directory does not report its replicas.
+                // A failed directory does not report its replicas, so the size of its broker is unknown.
                 let failed = found.iter().find_map(|directory| directory.failure.as_ref());
                 report.failures.extend(failed.map(|error| Failure::of(broker.id.to_string(), error)));
                 let replicas = found.iter().flat_map(|directory| &directory.replicas);

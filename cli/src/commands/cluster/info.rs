@@ -106,10 +106,11 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let quorum = timeout(wait, client.describe_quorum()).await;
     let controller = match quorum {
         Ok(Ok(quorum)) => quorum.leader,
+        // Without a quorum, as in ZooKeeper mode, the brokers return the real controller.
         Ok(Err(kr_client::Error::Unsupported { .. })) => cluster.controller,
         Ok(Err(error)) if error.class() == ErrorClass::Denied => None,
         Ok(Err(error)) => return Err(error.into()),
-        Err(_) => {
+        Err(_timed_out) => {
             failures.push(no_controller(wait));
             None
         }

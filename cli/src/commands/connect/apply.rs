@@ -60,6 +60,7 @@ fn read_files(args: &ApplyArgs, context: &mut Context) -> Result<Vec<Definition>
     Ok(definitions)
 }
 
+/// Adds a connector to the plan as unchanged, to be configured, or to be created. Fails if the worker rejects its config.
 async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan) -> Result<(), CliError> {
     let Definition { name, config, initial_state } = definition;
     let current = connect.find(&name).await?;
@@ -86,6 +87,7 @@ async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan)
 
     let action = match current {
         Some(mut current) => {
+            // A key that is a password in either config must be masked in both.
             current.config.share_password_keys(&mut config);
             ConnectorAction::Configure { current: current.into(), config }
         }

@@ -167,6 +167,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
         }
     }
 
+    // Only the lag needs a client. Each `Err` from here on is the text that is shown instead of the lag.
     let mut client = context.optional_client().await.ok_or("no broker is selected, or none answers");
     if client.is_ok()
         && let Some(id) = context.other_cluster_of(&connect).await

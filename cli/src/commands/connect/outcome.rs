@@ -139,7 +139,8 @@ impl Plan {
         self.report.failures.push(failure);
     }
 
-    /// Makes the changes, and waits for their results unless the user declines that.
+    /// Makes the changes, waits for their results unless the user declines that, and shows the report. Fails if a connector
+    /// does not reach its target state.
     pub(super) async fn make_and_wait(
         self,
         connect: &Connect,
@@ -149,6 +150,7 @@ impl Plan {
         let mut goals: BTreeMap<String, TargetState> =
             self.actions.iter().filter_map(|(name, action)| Some((name.clone(), action.goal()?))).collect();
         let mut report = self.send(connect, &args.change, context).await?;
+        // A connector whose change failed has no row, and is not waited for.
         goals.retain(|name, _| report.items.iter().any(|row| row.connector == *name));
         if args.no_wait || args.change.dry_run || goals.is_empty() {
             return context.show(&report);

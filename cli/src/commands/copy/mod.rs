@@ -197,7 +197,8 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
     to_cluster(args, source, context).await
 }
 
-/// Rejects a command line without a target, and options that would have no effect.
+/// Rejects a command line without a target, options that would have no effect, and those that conflict with an archive on
+/// standard output.
 fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
     let has_source = args.from.is_some() || args.from_archive.is_some();
     let has_target = args.to.is_some() || args.to_archive.is_some();
@@ -230,6 +231,7 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
     Ok(())
 }
 
+/// Plans the copy to the selected cluster, runs it after review and confirmation, and verifies it if requested.
 async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> Result<Exit, CliError> {
     let name = args.name.clone().unwrap_or_else(|| TOPIC_PLACEHOLDER.to_owned());
     if source.contents.topics.len() > 1 && !name.contains(TOPIC_PLACEHOLDER) {
@@ -244,6 +246,7 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
 
     let client = context.client_to_change().await?;
     let registry = if args.no_schemas { None } else { context.registry()? };
+    // Changes of existing topics and offsets are planned only if the user can confirm them.
     let allows = |operations: &[Operation]| can_confirm(args, operations, context);
     let options = TargetOptions {
         name,

@@ -88,6 +88,7 @@ fn selection(args: &CopyArgs, context: &Context) -> Result<Selection, CliError> 
     })
 }
 
+/// Opens the selected topics of a cluster as the source. With `--from`, switches the context to that cluster first.
 async fn of_cluster(
     args: &CopyArgs,
     selection: Selection,
@@ -103,7 +104,8 @@ async fn of_cluster(
     let client = context.client().await?;
     let mut failures = Vec::new();
     let mut hidden = None;
-    let mut topics = args.topics.find_existing(context, false, &mut failures).await?;
+    let with_internal = false;
+    let mut topics = args.topics.find_existing(context, with_internal, &mut failures).await?;
     let excluded = excluded(args, &topics.iter().map(|topic| &topic.name).collect::<Vec<_>>(), context);
     topics.retain(|topic| !excluded.contains(&topic.name));
     if let Some(topic) = topics.iter().find(|topic| topic.is_internal) {
@@ -115,12 +117,14 @@ async fn of_cluster(
     }
 
     if args.topics.is_pattern() {
-        if topics.extract_if(.., |topic| topic.name == SCHEMAS_TOPIC).count() > 0 {
+        let matched_schemas_topic = topics.extract_if(.., |topic| topic.name == SCHEMAS_TOPIC).count() > 0;
+        if matched_schemas_topic {
             context.note(&format!(
                 "left out {SCHEMAS_TOPIC}: schemas are copied only through a configured registry"
             ));
         }
         warn_of_cluster_state(topics.iter().map(|topic| &topic.name), context);
+        // The pattern may also match topics that the user is not allowed to see.
         hidden = client.hidden(Listing::Topics).await;
         if topics.is_empty() && failures.is_empty() && hidden.is_none() {
             return Err(no_matches());
@@ -150,6 +154,7 @@ fn warn_of_cluster_state<'a>(topics: impl Iterator<Item = &'a String>, context: 
     }
 }
 
+/// Opens the selected topics of an archive as the source; `-` is standard input. Missing topics become its failures.
 async fn of_archive(
     args: &CopyArgs,
     path: &Path,
@@ -166,21 +171,23 @@ async fn of_archive(
         true => Archive::salvage(file, &name, context).await?,
         false => Archive::open(file, &name, context).await?,
     };
+
     let excluded = excluded(args, &archive.contents.topics.keys().collect::<Vec<_>>(), context);
     let patterns = args.topics.patterns(context)?;
-    let has = |name: &str| archive.contents.topics.contains_key(name);
-    let missing =
-        patterns.iter().filter(|(text, pattern)| pattern.is_literal() && !has(text)).map(|(topic, _)| {
-            Failure::new("UNKNOWN_TOPIC", topic, format!("{name} has no topic \"{topic}\""))
-                .hint("--list without a topic shows those that it has")
-        });
-    let failures: Vec<Failure> = missing.collect();
+    let is_archived = |name: &str| archive.contents.topics.contains_key(name);
+    let missing = patterns.iter().filter(|(text, pattern)| pattern.is_literal() && !is_archived(text));
+    let unknown_topic = |topic: &String| {
+        Failure::new("UNKNOWN_TOPIC", topic, format!("{name} has no topic \"{topic}\""))
+            .hint("--list without a topic shows those that it has")
+    };
+    let failures: Vec<Failure> = missing.map(|(topic, _)| unknown_topic(topic)).collect();
 
     let is_named = |name: &str| patterns.iter().any(|(text, pattern)| pattern.is_literal() && text == name);
     let is_selected = |name: &str| {
         let matches = args.topics.is_empty() || patterns.iter().any(|(_, pattern)| pattern.matches(name));
         matches && !excluded.contains(name)
     };
+    // A topic that a later one has replaced is restored only if the user names it.
     let mut left_out = BTreeSet::new();
     if !args.list {
         let unnamed = archive.contents.topics.iter().filter(|(name, _)| is_selected(name) && !is_named(name));
@@ -189,6 +196,7 @@ async fn of_archive(
 
     let is_wanted = |name: &str| is_selected(name) && !left_out.contains(name);
     let mut source = Source::of_archive(archive, &is_wanted, selection).await?;
+    // An empty list of names on standard input is not an error.
     let is_empty_list = patterns.is_empty() && !args.topics.is_empty();
     if source.contents.topics.is_empty() && failures.is_empty() && !is_empty_list {
         return Err(no_matches());

@@ -120,6 +120,8 @@ impl<'a> Printer<'a> {
         self.args.count.is_some_and(|limit| self.lines + self.records.count() >= limit)
     }
 
+    /// Prints the selected batches of a segment or snapshot, or their records, and notes in `has_aborts` if a transaction was
+    /// aborted. A snapshot without its footer counts as damaged.
     async fn print_batches(&mut self, file: &LogFile, context: &mut Context) -> Result<(), FileError> {
         let opened = File::open(&file.path).map_err(InspectError::Io)?;
         let mut reader = BatchReader::new(Box::new(BufReader::with_capacity(READ_BUFFER_BYTES, opened)));

@@ -51,7 +51,8 @@ struct OffsetBounds {
 
 /// Runs `kr decode __cluster_metadata`.
 pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
-    if args.partitions.iter().any(|partitions| partitions.first_from(1).is_some()) {
+    let selects_other_partition = args.partitions.iter().any(|partitions| partitions.first_from(1).is_some());
+    if selects_other_partition {
         return Err(CliError::usage(format!("{TOPIC} has only partition 0")));
     }
 
@@ -134,7 +135,8 @@ async fn leader(client: &Client) -> Result<Leader, CliError> {
     Ok(Leader { address, epoch, end })
 }
 
-/// Reads and prints records up to an offset, or without an end.
+/// Reads and prints records up to an offset, or without an end. Follows a change of the active controller, and skips records
+/// that are only in a snapshot. With an end, fails after too many reads without progress.
 async fn print_records(
     client: &Client,
     mut leader: Leader,
@@ -185,7 +187,8 @@ async fn print_records(
     Ok(())
 }
 
-/// Prints the records of batches within a range of offsets. Returns the next offset.
+/// Prints the records of batches within a range of offsets, and returns the next offset. Counts `bounds.left` down, and
+/// sets it to zero at the end of the time range, which stops the caller.
 fn print(
     bytes: &[u8],
     from: Offset,

@@ -18,21 +18,25 @@ pub(super) async fn compare(
     args: &DiffArgs,
     context: &mut Context,
 ) -> Result<Report<ClusterDifference>, CliError> {
-    let foreign = args.section.iter().find(|section| matches!(section, Section::Groups | Section::Features));
-    if let Some(option) = foreign.map(|section| format!("--section {}", section.name())) {
+    let unsupported =
+        args.section.iter().find(|section| matches!(section, Section::Groups | Section::Features));
+    if let Some(option) = unsupported.map(|section| format!("--section {}", section.name())) {
         return Err(CliError::usage(format!("{option} applies only to two clusters")));
     }
     if args.include_internal {
         return Err(CliError::usage("--include-internal applies only to two clusters"));
     }
 
-    let is_selected = |name: &str| args.section.is_empty() || args.section.iter().any(|s| s.name() == name);
+    let is_selected =
+        |name: &str| args.section.is_empty() || args.section.iter().any(|section| section.name() == name);
+    // In a file, configs are part of the topics.
     let is_read = |section: kr_ops::manifest::Section| {
         is_selected(section.name()) || section == kr_ops::manifest::Section::Topics && is_selected("configs")
     };
-    let loaded = load_sections(paths, is_read, false, context)?;
+    let prunes = false;
+    let loaded = load_sections(paths, is_read, prunes, context)?;
     let client = context.client_to_change().await?;
-    let (cluster, failures) = read_to_compare(&client, &loaded.manifest, false).await;
+    let (cluster, failures) = read_to_compare(&client, &loaded.manifest, prunes).await;
 
     let plan = plan(&loaded.manifest, &cluster, PlanOptions::default());
     if plan.has_undeclared {

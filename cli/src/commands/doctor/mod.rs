@@ -46,7 +46,8 @@ pub struct DoctorArgs {
     list: bool,
 }
 
-/// Runs `kr doctor`.
+/// Runs `kr doctor`: reads the data that the selected checks need, and prints their findings, causes and a summary. Exits
+/// with [`Exit::CONDITION`] if a finding reaches `--fail-on`.
 pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut wanted = select(&args.only)?;
     if args.list {
@@ -59,6 +60,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.note("controllers report only the quorum; connect to a broker for the other checks");
         wanted.retain(|check| checks::is_of_quorum(check));
     }
+
     let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
     let expected_denials = context.config.expectations.denied.clone();
     let Reading { mut facts, gaps, excused } =
@@ -69,13 +71,14 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
 
     let findings = checks::run(&facts, &wanted);
     let (mut skipped, failures) = gaps.skipped(&wanted);
-    let impossible =
+    let lacking_data =
         wanted.iter().filter(|check| check.rule.needs.iter().any(|data| excused.contains(*data)));
-    skipped.extend(impossible.map(|check| check.id));
+    skipped.extend(lacking_data.map(|check| check.id));
 
     let mut causes = diagnose(&facts);
     causes.retain(|cause| args.only.is_empty() || findings.iter().any(|finding| explains(cause, finding)));
     let worst = findings.iter().map(Finding::severity).max();
+
     let row = |finding| FindingRow::of(finding, causes.iter().find(|cause| explains(cause, finding)));
     let report = Report { failures, ..Report::of(findings.iter().map(row).collect()) };
     let exit = Exit::of(&report);
@@ -104,6 +107,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         counted(facts.brokers.len(), "broker"),
         counted(facts.topics.len(), "topic"),
     ));
+
     if worst.is_none_or(|worst| worst < args.fail_on) {
         return Ok(exit);
     }

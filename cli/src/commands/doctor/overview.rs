@@ -27,7 +27,8 @@ impl Item for Overview {
             if causes.is_empty() {
                 let rows: Vec<FindingRow> = by_check.flat_map(folded).collect();
                 FindingRow::write(&rows, page);
-                if rows.len() == findings.len() {
+                let shows_every_finding = rows.len() == findings.len();
+                if shows_every_finding {
                     continue;
                 }
             } else if !others.is_empty() {

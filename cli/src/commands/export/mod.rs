@@ -87,6 +87,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     let Export { manifest, comments, excepted_topics, failures } = read(&client, scope).await;
     let is_empty = !Section::ALL.into_iter().any(|section| manifest.has(section));
     match args.format {
+        // An empty file would look like the export of an empty cluster.
         _ if is_empty && !failures.is_empty() => {}
         FileFormat::Yaml => context.io.print(write::to_yaml(&manifest, &comments))?,
         FileFormat::Json => {
@@ -106,6 +107,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         context.warn(&format!("error: and {} more", more.len()));
     }
 
+    // `Exit::of` only asks if there are any items, so one item stands for the whole file.
     let items = if is_empty { Vec::new() } else { vec![()] };
     Ok(Exit::of(&Report { items, failures, applied: None }))
 }

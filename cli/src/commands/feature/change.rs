@@ -87,6 +87,8 @@ pub async fn downgrade(args: &DowngradeArgs, context: &mut Context) -> Result<Ex
     run(&args.levels, kind, args.change, context).await
 }
 
+/// Upgrades or downgrades features to the given levels, or to those of a release. If the upgrade would lose the brokers'
+/// `min.insync.replicas`, first sets it for the whole cluster.
 async fn run(
     wanted: &LevelArgs,
     kind: UpgradeType,
@@ -108,7 +110,8 @@ async fn run(
         after: row.after,
     };
     let levels: Vec<FeatureLevel> = rows.iter().map(level).collect();
-    let mut changes = Vec::from_iter(client.without_gaps(keep_min_isr(&client, &levels)).await);
+    let min_isr_change = client.without_gaps(keep_min_isr(&client, &levels)).await;
+    let mut changes = Vec::from_iter(min_isr_change);
     let upgrade = Change::SetFeatures(kind, levels);
     if !changes.is_empty() {
         // An upgrade that the cluster rejects should leave no config behind.
@@ -147,6 +150,8 @@ fn of_release(release: i16, levels: &BTreeMap<String, i16>, kind: UpgradeType) -
         .collect()
 }
 
+/// Returns a row for each feature whose level changes. Fails for an unknown feature, a change in the wrong direction, or
+/// an unmet dependency.
 fn rows(
     wanted: &[(String, i16)],
     levels: &BTreeMap<String, i16>,
@@ -172,13 +177,13 @@ fn rows(
             let requested = wanted.iter().find(|(name, _)| name == feature);
             requested.map(|(_, level)| *level).or(levels.get(feature).copied())
         };
-        for (need, least) in dependencies(name, *after) {
-            if level_afterwards(need).is_some_and(|level| level < least) {
+        for (dependency, min_level) in dependencies(name, *after) {
+            if level_afterwards(dependency).is_some_and(|level| level < min_level) {
                 return Err(CliError::failed(format!(
-                    "{name}={after} requires {need}={}",
-                    format_level(need, least)
+                    "{name}={after} requires {dependency}={}",
+                    format_level(dependency, min_level)
                 ))
-                .hint(format!("also set {need}={least}")));
+                .hint(format!("also set {dependency}={min_level}")));
             }
         }
 

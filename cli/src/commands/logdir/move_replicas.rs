@@ -91,19 +91,23 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
     let locations = locations(&dirs);
 
     let mut report = Report::default();
-    let mut due = Vec::new();
-    let moved = if args.change.dry_run { "would be moved" } else { "started" };
+    let mut moves = Vec::new();
+    let move_outcome = if args.change.dry_run { "would be moved" } else { "started" };
     for wanted in &args.moves {
-        let known = match dirs.get(&wanted.broker) {
-            Some(Ok(known)) => known,
+        let broker_dirs = match dirs.get(&wanted.broker) {
+            Some(Ok(broker_dirs)) => broker_dirs,
             Some(Err(error)) => {
                 report.failures.push(Failure::of(format!("broker {}", wanted.broker), error));
                 continue;
             }
             None => continue,
         };
-        check_directory(wanted.broker, &wanted.dir, known)?;
-        let Some(&(from, bytes)) = locations.get(&(wanted.broker, &wanted.partition, false)) else {
+        check_directory(wanted.broker, &wanted.dir, broker_dirs)?;
+
+        // During a move, a broker has a future replica next to the current one.
+        let current_replica = (wanted.broker, &wanted.partition, false);
+        let future_replica = (wanted.broker, &wanted.partition, true);
+        let Some(&(from, bytes)) = locations.get(&current_replica) else {
             return Err(CliError::failed(format!(
                 "broker {} has no replica of {}",
                 wanted.broker, wanted.partition
@@ -112,7 +116,7 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
         };
 
         // A request for the current directory cancels a move to another one.
-        let is_moving = locations.contains_key(&(wanted.broker, &wanted.partition, true));
+        let is_moving = locations.contains_key(&future_replica);
         let is_in_target = from == wanted.dir && !is_moving;
         let row = LogdirMoveRow {
             broker: wanted.broker.0,
@@ -121,10 +125,10 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
             from: from.to_owned(),
             to: wanted.dir.clone(),
             bytes,
-            outcome: if is_in_target { "is there" } else { moved },
+            outcome: if is_in_target { "is there" } else { move_outcome },
         };
         if !is_in_target {
-            due.push(DirectoryMove {
+            moves.push(DirectoryMove {
                 name: row.name(),
                 partition: wanted.partition.clone(),
                 broker: wanted.broker,
@@ -136,7 +140,7 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
         report.items.push(row);
     }
 
-    let reviewed = change::review(context, Change::MoveDirectories(due).into()).await?;
+    let reviewed = change::review(context, Change::MoveDirectories(moves).into()).await?;
     change::send_rows(context, &reviewed, &args.change, report, |row| {
         Target::Replica(
             TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),

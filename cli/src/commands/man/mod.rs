@@ -51,6 +51,7 @@ pub fn run(args: &ManArgs, context: &mut Context) -> Result<Exit, CliError> {
     Ok(Exit::DONE)
 }
 
+/// Writes all manual pages to a directory, by default `~/.local/share/man/man1`, and explains how `man` finds them.
 fn install(directory: Option<&Path>, context: &mut Context) -> Result<Exit, CliError> {
     let directory = match directory {
         Some(directory) => directory.to_owned(),

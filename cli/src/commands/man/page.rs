@@ -91,9 +91,11 @@ pub(super) fn line_of(command: &Command) -> &str {
 pub(super) fn page(root: &Command, command: &Command) -> ManPage {
     let name = line_of(command).replace(' ', "-");
     let is_root = name == "kr";
+    // Only kr(1) shows the global options.
     let mut own =
         command.clone().mut_args(|arg| if arg.is_global_set() && !is_root { arg.hide(true) } else { arg });
     let about = command.get_long_about().or(command.get_about()).map(ToString::to_string).unwrap_or_default();
+    // The first paragraph is already in the NAME section.
     let description = about.split_once("\n\n").map_or(about.as_str(), |(_, rest)| rest);
 
     let mut start = Roff::new();

@@ -172,7 +172,8 @@ struct TargetTopic {
     temporary: Option<NewTopic>,
 }
 
-/// Runs `kr perf`.
+/// Runs `kr perf`: measures after review and confirmation. After a failure or an interrupt, it still shows the figures so
+/// far and deletes its temporary topic.
 pub async fn run(args: &PerfArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
     if let (Some(Phase::Read), Some(topic)) = (args.only, &args.topic) {
@@ -238,6 +239,7 @@ async fn prepare(
     let client = context.client_to_change().await?;
     let (topic, readers, knows_all_groups) = match &args.topic {
         Some(name) => {
+            // Called only to fail early if the topic cannot be used.
             phases::partitions_of(&client, name).await?;
             let (readers, knows_all_groups) = known_readers(&client, &[name]).await;
             (TargetTopic { name: name.clone(), temporary: None }, readers, knows_all_groups)

@@ -65,8 +65,9 @@ pub(super) async fn write_and_read(
     measurement: &RefCell<Measurement>,
 ) -> Result<(), CliError> {
     let partitions = partitions_of(client, topic).await?;
+    let to_the_end = false;
     // This also waits until each partition of a new topic has its leader.
-    let ends = ranges(client, &partitions, StartAt::Latest, false).await?;
+    let ends = ranges(client, &partitions, StartAt::Latest, to_the_end).await?;
     client.prepare_to_produce(&partitions);
 
     let reads = args.only != Some(Phase::Write);
@@ -89,8 +90,9 @@ pub(super) async fn write_and_read(
     tokio::time::sleep(FETCH_WAIT).await;
     let starts: Vec<_> =
         ends.into_iter().map(|end| (end.topic_partition, StartAt::Offset(end.from))).collect();
-    let written = client.spans(&starts, true, ISOLATION).await?;
-    Ok(load::read(consumer(client, written), LoadLimits::default(), measurement).await?)
+    let to_the_end = true;
+    let written_ranges = client.spans(&starts, to_the_end, ISOLATION).await?;
+    Ok(load::read(consumer(client, written_ranges), LoadLimits::default(), measurement).await?)
 }
 
 /// Reads a topic from its start.
