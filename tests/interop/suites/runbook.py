@@ -1,7 +1,7 @@
 """Runs the scripts that `kr migrate plan` and `kr migrate rollback plan` write, as an operator does.
 
-Either the site-specific shell functions are replaced, or only `ssh` and the programs of the machines. The replacements call back into this
-process, which manages the nodes.
+Either the site-specific shell functions are replaced, or only `ssh` and the programs of the machines. The replacements call back
+into this process, which manages the nodes.
 """
 
 import getpass

@@ -13,7 +13,9 @@ from waiting import Background, run, until
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 SETTINGS = {"log.cleaner.backoff.ms": 200, "metadata.log.max.record.bytes.between.snapshots": 2000}
-BATCH = re.compile(r"^baseOffset: (\d+) lastOffset: (\d+) count: (\d+) .* position: (\d+) .* size: (\d+) .*codec: (\w+) crc: (\d+)", re.M)
+BATCH = re.compile(
+    r"^baseOffset: (\d+) lastOffset: (\d+) count: (\d+) .* position: (\d+) .* size: (\d+) .*codec: (\w+) crc: (\d+)", re.M
+)
 RECORD = re.compile(r"^\| offset: (\d+) CreateTime: (\d+) keySize: (-?\d+) valueSize: (-?\d+) (?!.*endTxnMarker)", re.M)
 
 
@@ -111,7 +113,8 @@ class Contents(unittest.TestCase):
             self.assertEqual(sum(value == "-1" for _, _, value, _ in records), analysis["sample"]["tombstones"])
             for percent in (50, 95, 99):
                 self.assertEqual(sizes[math.ceil(len(sizes) * percent / 100) - 1], analysis["sizes"]["record_bytes"][f"p{percent}"])
-            self.assertEqual({key: count for key, count in keys.items() if count > 1}, {k["key"]: k["records"] for k in analysis["keys"]})
+            repeated = {key: count for key, count in keys.items() if count > 1}
+            self.assertEqual(repeated, {k["key"]: k["records"] for k in analysis["keys"]})
 
             offsets = self.cluster.tools.call("kafka-get-offsets", "--bootstrap-server", self.cluster.bootstrap, "--topic", topic).out
             self.assertEqual(offsets.split(), [f"{topic}:{p['partition']}:{p['end_offset']}" for p in analysis["partitions"]])

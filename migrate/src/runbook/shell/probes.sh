@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+# shellcheck disable=SC2030,SC2031,SC2154 # The helpers run in the subshell of probe, and ask_gate sets $verdict.
 # Prints everything that the functions above lack for a node, and fails if there is something. It changes nothing.
 probe() (                                                             # NODE HOST start|restart|stop
   if is_own 'put|restart'; then
