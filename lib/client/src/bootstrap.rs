@@ -54,9 +54,7 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
             Ok(Ok(connected)) => return Ok(connected),
             Ok(Err(error)) => {
                 // The first error is reported, unless a later one shows that a broker was reachable.
-                let is_more_telling =
-                    failure.is_none() || matches!(error, Error::Security { .. } | Error::TooOld { .. });
-                if is_more_telling {
+                if failure.is_none() || has_reached_broker(&error) {
                     failure = Some(Box::new(error));
                 }
             }
@@ -66,10 +64,14 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
     }
 
     match failure {
-        // The broker was reachable, so "cannot reach a broker" would be wrong.
-        Some(error) if matches!(*error, Error::Security { .. } | Error::TooOld { .. }) => Err(*error),
+        Some(error) if has_reached_broker(&error) => Err(*error),
         source => Err(Error::NoBroker { addresses: comma_separated(&options.bootstrap), source }),
     }
+}
+
+/// Returns true if an error shows that a broker was reachable.
+fn has_reached_broker(error: &Error) -> bool {
+    matches!(error, Error::Security { .. } | Error::TooOld { .. })
 }
 
 async fn introduce_or_retry(
@@ -107,23 +109,14 @@ async fn introduce(
         return Ok((Arc::new(connection), of_controllers(controllers)?));
     }
 
-    let nodes_request = || metadata_request(Topics::Named(&[]));
     if fallback::is_cautious(options) {
+        // Nothing may be sent before the versions are known.
         connection.handshake(wait).await?;
-    } else {
-        // Assuming a version of Metadata saves a round trip.
-        let (versions, metadata) =
-            tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, nodes_request(), wait));
-        match (versions, metadata) {
-            // The first timeout closes the connection, so the other request has only lost it.
-            (Err(_), Err(late @ Error::NoAnswer { .. })) => return Err(late),
-            (Err(error), _) => return Err(error),
-            (Ok(_), Ok(metadata)) => return Ok((Arc::new(connection), metadata)),
-            (Ok(_), Err(_)) => {}
-        }
+    } else if let Some(metadata) = handshake_with_metadata(&connection, wait).await? {
+        return Ok((Arc::new(connection), metadata));
     }
 
-    // The assumed version may be wrong. Brokers close the connection after a request with an unsupported version.
+    // The versions are known now. If the broker does not support the assumed one, it has closed the connection.
     let version = connection.choose(MetadataRequest::KEY, MetadataRequest::NAME)?;
     let connection =
         if connection.is_open() { connection } else { Connection::open(address, options).await? };
@@ -137,6 +130,27 @@ async fn introduce(
         }
         Err(error) => Err(error),
     }
+}
+
+/// Sends ApiVersions together with Metadata in an assumed version, which saves a round trip. Returns `None` if only
+/// Metadata has failed.
+async fn handshake_with_metadata(
+    connection: &Connection,
+    wait: Duration,
+) -> Result<Option<MetadataResponse>, Error> {
+    let (versions, metadata) =
+        tokio::join!(connection.handshake(wait), connection.call(FIRST_METADATA, nodes_request(), wait));
+    match (versions, metadata) {
+        // The timeout of Metadata has closed the connection, so it is also the cause of the other error.
+        (Err(_), Err(timeout @ Error::NoAnswer { .. })) => Err(timeout),
+        (Err(error), _) => Err(error),
+        (Ok(_), metadata) => Ok(metadata.ok()),
+    }
+}
+
+/// Returns a Metadata request without topics.
+fn nodes_request() -> MetadataRequest {
+    metadata_request(Topics::Named(&[]))
 }
 
 /// Lists addresses for an error message.

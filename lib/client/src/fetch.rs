@@ -9,7 +9,7 @@ use kr_wire::fetch::{
     FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic, IsolationLevel,
 };
 use kr_wire::header::RequestHeader;
-use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
@@ -18,13 +18,11 @@ use crate::cluster_view::Broker;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
+use crate::topic_naming::TopicNaming;
 use crate::topic_partition::TopicPartition;
 
 /// API key of Fetch.
 pub(crate) const FETCH: i16 = 1;
-
-/// First version that identifies topics by id.
-const BY_ID: i16 = 13;
 
 /// The epoch of a fetch without a session (KIP-227).
 pub(crate) const NO_SESSION_EPOCH: i32 = -1;
@@ -89,31 +87,20 @@ pub(crate) async fn fetch(
     options: &ConsumerOptions,
 ) -> Result<FetchResult, Error> {
     let connection = client.reach(Route::Broker(leader), ConnectionUse::Fetch).await?;
-    let mut version = connection.choose(FETCH, "Fetch")?;
-    let ids: BTreeMap<Arc<str>, TopicId> = {
-        let view = client.view();
-        let id = |wanted: &FetchRange| {
-            let topic = &wanted.topic_partition.topic;
-            Some((Arc::clone(topic), view.topic(topic)?.id?))
-        };
-        wanted.iter().filter_map(id).collect()
-    };
-    // If the id of a topic is unknown, use the last version that identifies topics by name.
-    if version >= BY_ID && wanted.iter().any(|wanted| !ids.contains_key(&wanted.topic_partition.topic)) {
-        version = BY_ID - 1;
-    }
-
-    let reference = |topic: &Arc<str>| match ids.get(topic) {
-        Some(id) if version >= BY_ID => TopicRef::Id(*id),
-        _ => TopicRef::Name(StrBytes::from_string(topic.to_string())),
-    };
+    let max_version = connection.choose(FETCH, "Fetch")?;
+    let naming = TopicNaming::choose(
+        &client.view(),
+        max_version,
+        wanted.iter().map(|range| &range.topic_partition.topic),
+    );
+    let version = naming.version;
 
     let topics = by_topic(wanted, options);
     // The response may contain only the ids.
     let names: BTreeMap<TopicRef, Arc<str>> =
-        topics.iter().map(|(topic, _)| (reference(topic), Arc::clone(topic))).collect();
+        topics.iter().map(|(topic, _)| (naming.reference(topic), Arc::clone(topic))).collect();
     let topic = |(topic, partitions): (Arc<str>, Vec<FetchPartition>)| FetchTopic {
-        topic: reference(&topic),
+        topic: naming.reference(&topic),
         partitions,
     };
     let rack = options.rack.as_ref().or(client.options().rack.as_ref());
@@ -132,13 +119,7 @@ pub(crate) async fn fetch(
     let address = connection.address().clone();
     let encode = |header: &RequestHeader| request.encode(header);
     let answer = connection.exchange(FETCH, version, wait, &encode);
-    let body = match client.while_listed(&address, answer).await {
-        Ok(body) => body,
-        Err(error) => {
-            client.note_failure(&address);
-            return Err(error);
-        }
-    };
+    let body = client.while_listed(&address, answer).await.inspect_err(|_| client.note_failure(&address))?;
 
     let response = FetchResponse::decode(version, &body).map_err(|source| Error::Malformed {
         address,

@@ -48,6 +48,7 @@ pub mod share;
 mod silence;
 pub mod tap;
 mod task_set;
+mod topic_naming;
 mod topic_partition;
 pub mod undo;
 pub mod versions;

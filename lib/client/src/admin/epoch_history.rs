@@ -76,38 +76,44 @@ impl EpochWalk {
     pub fn answer(&mut self, answer: Option<EpochEnd>) {
         let Some(asked) = self.next.take() else { return };
         self.left = self.left.saturating_sub(1);
-        let set_start_of_oldest = |history: &mut EpochHistory, at: Offset| {
-            if let Some(oldest) = history.steps.last_mut() {
-                oldest.start = Some(at);
-            }
-        };
 
-        // There is nothing below the first epoch. In this case, a broker returns the requested epoch and the start of
-        // the first one.
-        let Some(found) = answer.filter(|found| found.epoch <= asked && found.end > self.log_start) else {
-            set_start_of_oldest(&mut self.history, self.log_start);
-            self.history.is_complete = true;
-            return;
+        // If the requested epoch is below the first one, a broker returns it with the start of the first one as its end.
+        let found = match answer {
+            Some(found) if found.epoch <= asked && found.end > self.log_start => found,
+            _ => return self.complete_at_log_start(),
         };
         // The epoch that was found ends where the next newer one starts.
-        set_start_of_oldest(&mut self.history, found.end);
+        self.set_start_of_oldest(found.end);
 
-        // `LeaderEpochFileCache#assign` removes an empty epoch when a newer one begins. If an older epoch seems to be
-        // empty, the broker has found nothing below it, because the start of the log has moved during the search.
-        if self.history.steps.len() > 1 && self.history.steps.pop_if(|older| found.end >= older.end).is_some()
-        {
+        // Only the latest epoch can be empty: `LeaderEpochFileCache#assign` removes such an epoch when a newer one begins.
+        // Another one only seems empty, because the log start offset has passed it during the search.
+        let steps = &mut self.history.steps;
+        let is_oldest_empty = steps.last().is_some_and(|oldest| found.end >= oldest.end);
+        let is_oldest_the_latest = steps.len() == 1;
+        if is_oldest_empty && !is_oldest_the_latest {
+            steps.pop();
             self.history.is_complete = true;
             return;
         }
 
-        self.history.steps.push(EpochStep { epoch: found.epoch, start: None, end: found.end });
+        steps.push(EpochStep { epoch: found.epoch, start: None, end: found.end });
         match found.epoch.0.checked_sub(1).and_then(LeaderEpoch::from_wire) {
             Some(lower) => self.next = Some(lower),
-            None => {
-                set_start_of_oldest(&mut self.history, self.log_start);
-                self.history.is_complete = true;
-            }
+            None => self.complete_at_log_start(),
         }
+    }
+
+    /// Sets the start of the oldest epoch that has been found so far.
+    fn set_start_of_oldest(&mut self, start: Offset) {
+        if let Some(oldest) = self.history.steps.last_mut() {
+            oldest.start = Some(start);
+        }
+    }
+
+    /// Completes the history: the oldest epoch found so far is the first one of the log.
+    fn complete_at_log_start(&mut self) {
+        self.set_start_of_oldest(self.log_start);
+        self.history.is_complete = true;
     }
 
     /// Returns the epochs found so far.

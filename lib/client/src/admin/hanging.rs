@@ -9,7 +9,7 @@ use kr_kafka::topic_name::TRANSACTION_STATE;
 use kr_wire::error_code::ErrorCode;
 
 use super::producers::ActiveProducer;
-use super::transactions::{TransactionDescription, TransactionFilter};
+use super::transactions::{TransactionDescription, TransactionFilter, TransactionListing};
 use super::visibility::Listing;
 use crate::Client;
 use crate::error::Error;
@@ -81,6 +81,14 @@ pub struct OpenTransactions {
     pub failures: Vec<(String, Error)>,
 }
 
+/// Transaction that a coordinator lists.
+struct ListedTransaction {
+    /// Transactional id.
+    id: String,
+    /// Description, or the reason why there is none.
+    description: Result<TransactionDescription, String>,
+}
+
 impl Client {
     /// Returns the open transactions in these partitions whose producer last wrote before `before_ms`, in milliseconds
     /// since 1970. The metadata of the topics must be known.
@@ -126,7 +134,8 @@ impl Client {
             Err(error) => (Vec::new(), vec![(String::new(), error)]),
         };
 
-        // A coordinator that did not answer may know a producer that the others do not list.
+        // A coordinator that did not answer may know a producer that the others do not list. After any failure, the verdict
+        // for such a producer is therefore unknown.
         let unlisted_verdict = match failures.first() {
             Some((_, error)) if error.is_unsupported() => TransactionVerdict::Unknown(
                 "this cluster does not list the transactions of its coordinators".to_owned(),
@@ -137,30 +146,39 @@ impl Client {
         failures.retain(|(_, error)| !error.is_unsupported());
         found.failures.extend(failures);
 
+        let by_producer_id = self.describe_by_producer_id(listings, &mut found.failures).await;
+        for open in &mut found.transactions {
+            let listed = by_producer_id.get(&open.producer.id);
+            open.transactional_id = listed.map(|listed| listed.id.clone());
+            open.verdict = match listed.map(|listed| &listed.description) {
+                None => unlisted_verdict.clone(),
+                Some(Ok(description)) => verdict(open, description),
+                Some(Err(why)) => TransactionVerdict::Unknown(why.clone()),
+            };
+        }
+    }
+
+    /// Describes listed transactions, and returns them by producer id. Adds failed requests to `failures`.
+    async fn describe_by_producer_id(
+        &self,
+        listings: Vec<TransactionListing>,
+        failures: &mut Vec<(String, Error)>,
+    ) -> BTreeMap<i64, ListedTransaction> {
         let mut by_producer_id = BTreeMap::new();
         for listing in listings {
-            let described = match self.describe_transaction(&listing.id).await {
-                Ok(described) => Ok(described),
+            let description = match self.describe_transaction(&listing.id).await {
+                Ok(description) => Ok(description),
                 // The transactional id expired between the two requests.
                 Err(error) if error.code() == Some(ErrorCode::TRANSACTIONAL_ID_NOT_FOUND) => continue,
                 Err(error) => {
                     let why = error.to_string();
-                    found.failures.push((listing.id.clone(), error));
+                    failures.push((listing.id.clone(), error));
                     Err(why)
                 }
             };
-            by_producer_id.insert(listing.producer_id, (listing.id, described));
+            by_producer_id.insert(listing.producer_id, ListedTransaction { id: listing.id, description });
         }
-
-        for open in &mut found.transactions {
-            let listed = by_producer_id.get(&open.producer.id);
-            open.transactional_id = listed.map(|(id, _)| id.clone());
-            open.verdict = match listed {
-                None => unlisted_verdict.clone(),
-                Some((_, Ok(described))) => verdict(open, described),
-                Some((_, Err(why))) => TransactionVerdict::Unknown(why.clone()),
-            };
-        }
+        by_producer_id
     }
 
     /// Returns the verdict for a producer that no broker lists, although all of them have answered.

@@ -29,21 +29,17 @@ impl Client {
     ) -> PartitionResult<T> {
         let mut done = PartitionResult::new();
         for attempt in 0.. {
-            let mut results = ask(left.clone(), tries.wait()).await;
-            let needs_retry =
-                |result: &Result<T, Error>| result.as_ref().is_err_and(|error| is_retriable(error, attempt));
-            let to_retry: Vec<_> = results
-                .iter()
-                .filter(|(_, result)| needs_retry(result))
-                .map(|(name, _)| name.clone())
-                .collect();
-            let mut last_error = None;
-            for partition in &to_retry {
-                last_error = results.remove(partition).and_then(Result::err);
+            let mut retriable_error = None;
+            for (partition, result) in ask(left.clone(), tries.wait()).await {
+                match result {
+                    Err(error) if is_retriable(&error, attempt) => retriable_error = Some(error),
+                    result => {
+                        done.insert(partition, result);
+                    }
+                }
             }
-            done.append(&mut results);
 
-            let Some(error) = last_error else { break };
+            let Some(error) = retriable_error else { break };
             left.retain(|partition, _| !done.contains_key(partition));
             if let Err(error) = tries.again(error, Route::Any).await {
                 let reason = error.to_string();

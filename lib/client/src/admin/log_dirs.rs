@@ -8,9 +8,11 @@ use kafka_protocol::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsReques
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::alter_replica_log_dirs_response::AlterReplicaLogDirPartitionResult;
+use kr_wire::messages::describe_log_dirs_response::DescribeLogDirsResult;
 
 use super::{all_results, by_partition, check_code, wire_text};
 use crate::Client;
+use crate::cluster_view::ClusterView;
 use crate::error::Error;
 use crate::routing::Route;
 use crate::topic_partition::TopicPartition;
@@ -90,20 +92,15 @@ impl Client {
         let what = format!("describe the directories of broker {broker}");
         let topics: Option<Vec<_>> = topics.map(|names| {
             let view = self.view();
-            let topic = |name: &String| {
-                let partitions = view.topic(name).into_iter().flat_map(|topic| &topic.partitions);
-                DescribableLogDirTopic::default()
-                    .with_topic(TopicName(wire_text(name)))
-                    .with_partitions(partitions.map(|partition| partition.id.0).collect())
-            };
-            names.iter().map(topic).collect()
+            names.iter().map(|name| all_partitions_of(name, &view)).collect()
         });
         let build = |_| DescribeLogDirsRequest::default().with_topics(topics.clone());
         let check = |response: &kr_wire::messages::DescribeLogDirsResponse| {
             check_code(what.clone(), response.error_code, None)
         };
-        // The short request comes first, so that its timeout does not include the long one. Its result is wrapped in `Ok`,
-        // so that an error of the long request takes precedence.
+
+        // The identity check is sent first, so that its timeout does not include the slower DescribeLogDirs. Its result is
+        // wrapped in `Ok`, so that an error of DescribeLogDirs takes precedence.
         let identity = async { Ok(self.check_identity(broker).await) };
         let (identity, answer) =
             tokio::try_join!(biased; identity, self.request(Route::Broker(broker), &what, build, check))?;
@@ -114,29 +111,9 @@ impl Client {
             check_code(what, ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0, None)?;
         }
 
-        let dir = |result: kr_wire::messages::describe_log_dirs_response::DescribeLogDirsResult| {
-            let path = result.log_dir.as_str().to_owned();
-            let failure =
-                check_code(format!("use directory {path} of broker {broker}"), result.error_code, None);
-            let replicas = by_partition(result.topics, |t| (t.name, t.partitions), |p| p.partition_index);
-            let replicas = replicas.map(|(partition, replica)| LogDirReplica {
-                partition,
-                bytes: replica.partition_size,
-                offset_lag: replica.offset_lag,
-                is_future: replica.is_future_key,
-            });
-            LogDir {
-                failure: failure.err(),
-                is_cordoned: result.is_cordoned,
-                total_bytes: Some(result.total_bytes).filter(|bytes| *bytes >= 0),
-                usable_bytes: Some(result.usable_bytes).filter(|bytes| *bytes >= 0),
-                replicas: replicas.collect(),
-                path,
-            }
-        };
         // Redpanda lists the replicas again in its bucket for tiered storage.
         let local = answer.response.results.into_iter().filter(|dir| !dir.log_dir.starts_with("remote://"));
-        Ok(local.map(dir).collect())
+        Ok(local.map(|dir| log_dir(broker, dir)).collect())
     }
 
     /// Starts to move replicas to other log directories of the same broker. The move continues after the response.
@@ -169,5 +146,34 @@ impl Client {
             (partition, check_code(what, result.error_code, None))
         };
         Ok(results.map(result).collect())
+    }
+}
+
+/// Names all known partitions of a topic for a request.
+fn all_partitions_of(name: &str, view: &ClusterView) -> DescribableLogDirTopic {
+    let partitions = view.topic(name).into_iter().flat_map(|topic| &topic.partitions);
+    DescribableLogDirTopic::default()
+        .with_topic(TopicName(wire_text(name)))
+        .with_partitions(partitions.map(|partition| partition.id.0).collect())
+}
+
+/// Converts a directory in the response of a broker.
+fn log_dir(broker: NodeId, result: DescribeLogDirsResult) -> LogDir {
+    let path = result.log_dir.as_str().to_owned();
+    let failure = check_code(format!("use directory {path} of broker {broker}"), result.error_code, None);
+    let replicas = by_partition(result.topics, |t| (t.name, t.partitions), |p| p.partition_index);
+    let replicas = replicas.map(|(partition, replica)| LogDirReplica {
+        partition,
+        bytes: replica.partition_size,
+        offset_lag: replica.offset_lag,
+        is_future: replica.is_future_key,
+    });
+    LogDir {
+        failure: failure.err(),
+        is_cordoned: result.is_cordoned,
+        total_bytes: Some(result.total_bytes).filter(|bytes| *bytes >= 0),
+        usable_bytes: Some(result.usable_bytes).filter(|bytes| *bytes >= 0),
+        replicas: replicas.collect(),
+        path,
     }
 }

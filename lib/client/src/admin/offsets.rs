@@ -8,6 +8,7 @@ use kafka_protocol::messages::{BrokerId, ListOffsetsRequest};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+use kr_wire::messages::ListOffsetsResponse;
 use kr_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
 
 use super::{by_partition, topics_of};
@@ -210,9 +211,9 @@ impl Client {
         asker: LookupRole,
         wait: Duration,
     ) -> Vec<(TopicPartition, Result<FoundOffset, Error>)> {
-        let required_version = partitions.iter().map(|(_, at)| at.first_version()).max().unwrap_or(1);
         let mut found = Vec::with_capacity(partitions.len());
-        if required_version > 1 {
+        let needs_newer_version = partitions.iter().any(|(_, at)| at.first_version() > 1);
+        if needs_newer_version {
             found.extend(self.set_aside_unsupported(broker, &mut partitions).await);
             if partitions.is_empty() {
                 return found;
@@ -224,43 +225,8 @@ impl Client {
             self.once::<ListOffsetsRequest>(Route::Broker(broker), ConnectionUse::Control, wait, build).await;
 
         match answered {
-            Ok(answer) => {
-                let topics = answer.response.topics;
-                let mut results =
-                    by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index).peekable();
-                // Most brokers keep the order of the request. After a mismatch, the other results move to a map.
-                let mut unordered = BTreeMap::new();
-                for (partition, _) in partitions {
-                    let result = results
-                        .next_if(|(next, _)| *next == partition)
-                        .map(|(_, result)| result)
-                        .or_else(|| {
-                            unordered.extend(&mut results);
-                            unordered.remove(&partition)
-                        });
-                    let result = match result {
-                        Some(result) => found_offset(&partition, &result),
-                        None => Err(refused(&partition, ErrorCode::UNKNOWN_SERVER_ERROR)),
-                    };
-                    found.push((partition, result));
-                }
-            }
-            Err(error) => {
-                // The leader is down or cannot be used, which affects all of its partitions.
-                // An error with a code may be retried, so a permanent failure without a code must not get one.
-                let is_permanent = error.code().is_none() && retry::after(&error, 0) == RetryDecision::GiveUp;
-                let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
-                let reason = error.to_string();
-                for (partition, _) in partitions {
-                    let what = error_subject(&partition);
-                    let refusal = if is_permanent {
-                        Error::Records { what, reason: reason.clone() }
-                    } else {
-                        Error::broker(what, code, Some(&reason))
-                    };
-                    found.push((partition, Err(refusal)));
-                }
-            }
+            Ok(answer) => add_results(&mut found, partitions, answer.response),
+            Err(error) => add_failures(&mut found, partitions, &error),
         }
         found
     }
@@ -323,6 +289,55 @@ fn request(topic_partitions: &[(TopicPartition, OffsetSpec)], asker: LookupRole)
         .with_replica_id(BrokerId(asker.replica_id()))
         .with_isolation_level(isolation)
         .with_topics(topics)
+}
+
+/// Adds the result in a response for each requested partition, in the order of the request.
+fn add_results(
+    found: &mut Vec<(TopicPartition, Result<FoundOffset, Error>)>,
+    requested: Vec<(TopicPartition, OffsetSpec)>,
+    response: ListOffsetsResponse,
+) {
+    let mut results =
+        by_partition(response.topics, |t| (t.name, t.partitions), |p| p.partition_index).peekable();
+    // Most brokers keep the order of the request. After a mismatch, the other results move to a map.
+    let mut unordered = BTreeMap::new();
+    for (partition, _) in requested {
+        let result = match results.next_if(|(next, _)| *next == partition) {
+            Some((_, result)) => Some(result),
+            None => {
+                unordered.extend(&mut results);
+                unordered.remove(&partition)
+            }
+        };
+        let result = match result {
+            Some(result) => found_offset(&partition, &result),
+            None => Err(refused(&partition, ErrorCode::UNKNOWN_SERVER_ERROR)),
+        };
+        found.push((partition, result));
+    }
+}
+
+/// Adds the error of a whole request as the result of each requested partition.
+fn add_failures(
+    found: &mut Vec<(TopicPartition, Result<FoundOffset, Error>)>,
+    requested: Vec<(TopicPartition, OffsetSpec)>,
+    error: &Error,
+) {
+    let code = match error.code() {
+        Some(code) => Some(code),
+        // A permanent failure must not get a code that would be retried.
+        None if retry::after(error, 0) == RetryDecision::GiveUp => None,
+        None => Some(ErrorCode::NETWORK_EXCEPTION),
+    };
+    let reason = error.to_string();
+    for (partition, _) in requested {
+        let what = error_subject(&partition);
+        let failure = match code {
+            Some(code) => Error::broker(what, code, Some(&reason)),
+            None => Error::Records { what, reason: reason.clone() },
+        };
+        found.push((partition, Err(failure)));
+    }
 }
 
 fn found_offset(

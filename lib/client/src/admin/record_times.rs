@@ -47,7 +47,7 @@ pub type RecordTimes = BTreeMap<TopicPartition, Result<Option<RecordTime>, Error
 enum Step {
     Done(Result<Option<RecordTime>, Error>),
     /// No readable record up to this offset. Continue there.
-    On(Offset),
+    ContinueAt(Offset),
     /// The first batch exceeded the limit. Fetch this partition separately.
     Alone,
 }
@@ -81,19 +81,17 @@ impl Client {
             if left.is_empty() {
                 break;
             }
-            for (topic_partition, step) in
-                self.fetch_round(&left, &fetched_alone, isolation, &mut times).await
-            {
+            for (topic_partition, step) in self.fetch_round(&left, &fetched_alone, isolation).await {
                 match step {
                     Step::Done(outcome) => {
-                        left.remove(&topic_partition);
                         times.insert(topic_partition, outcome);
                     }
-                    Step::On(offset) => drop(left.insert(topic_partition, offset)),
+                    Step::ContinueAt(offset) => {
+                        left.insert(topic_partition, offset);
+                    }
                     Step::Alone => fetched_alone.push(topic_partition),
                 }
             }
-            // `fetch_round` puts the errors of partitions without a leader directly into `times`.
             left.retain(|topic_partition, _| !times.contains_key(topic_partition));
         }
 
@@ -106,41 +104,39 @@ impl Client {
     }
 
     /// Fetches once from each partition in `left`, and returns its next step. Those in `alone` get a request of their own.
-    /// Partitions without a leader get an error in `times` instead of a step.
     async fn fetch_round(
         &self,
         left: &BTreeMap<TopicPartition, Offset>,
         alone: &[TopicPartition],
         isolation: IsolationLevel,
-        times: &mut RecordTimes,
     ) -> Vec<(TopicPartition, Step)> {
+        let mut steps = Vec::new();
         let mut by_leader: BTreeMap<NodeId, Vec<FetchRange>> = BTreeMap::new();
-        let mut single: Vec<(NodeId, FetchRange)> = Vec::new();
+        let mut separate_requests = Vec::new();
         for (topic_partition, from) in left {
             let Some((leader, epoch)) = self.view().leader(&topic_partition.topic, topic_partition.partition)
             else {
                 let what = format!("read {topic_partition}");
                 let refusal = Error::broker(what, ErrorCode::LEADER_NOT_AVAILABLE, None);
-                times.insert(topic_partition.clone(), Err(refusal));
+                steps.push((topic_partition.clone(), Step::Done(Err(refusal))));
                 continue;
             };
             let wanted =
                 FetchRange { topic_partition: topic_partition.clone(), from: *from, epoch, last_epoch: None };
             if alone.contains(topic_partition) {
-                single.push((leader, wanted));
+                separate_requests.push((leader, vec![wanted]));
             } else {
                 by_leader.entry(leader).or_default().push(wanted);
             }
         }
 
-        let combined = by_leader.into_iter().flat_map(|(leader, wanted)| {
-            let parts: Vec<Vec<FetchRange>> =
-                wanted.chunks(PARTITIONS_PER_FETCH).map(<[FetchRange]>::to_vec).collect();
-            parts.into_iter().map(move |part| (leader, part))
-        });
-        let single = single.into_iter().map(|(leader, one)| (leader, vec![one]));
+        let mut requests = Vec::new();
+        for (leader, wanted) in by_leader {
+            requests.extend(wanted.chunks(PARTITIONS_PER_FETCH).map(|part| (leader, part.to_vec())));
+        }
+        requests.append(&mut separate_requests);
 
-        let fetches = combined.chain(single).map(|(leader, wanted)| {
+        let fetches = requests.into_iter().map(|(leader, wanted)| {
             let client = self.clone();
             let options = ConsumerOptions {
                 isolation,
@@ -151,17 +147,16 @@ impl Client {
             };
             async move {
                 let fetched = fetch::fetch(&client, leader, &wanted, &options).await;
-                record_response(wanted, fetched)
+                next_steps(wanted, fetched)
             }
         });
-        all_results(fetches.collect()).await.into_iter().flatten().collect()
+        let fetched = all_results(fetches.collect()).await;
+        steps.extend(fetched.into_iter().flatten());
+        steps
     }
 }
 
-fn record_response(
-    wanted: Vec<FetchRange>,
-    fetched: Result<FetchResult, Error>,
-) -> Vec<(TopicPartition, Step)> {
+fn next_steps(wanted: Vec<FetchRange>, fetched: Result<FetchResult, Error>) -> Vec<(TopicPartition, Step)> {
     let fetched = match fetched {
         Ok(fetched) => fetched,
         Err(error) => {
@@ -192,37 +187,27 @@ fn next_step(
     answer: &FetchPartitionResponse,
     is_alone: bool,
 ) -> Step {
+    let what = || format!("read {topic_partition} at offset {from}");
+    let failed = |reason: String| Step::Done(Err(Error::Records { what: what(), reason }));
     if let Err(code) = answer.error.ok() {
-        return Step::Done(Err(Error::broker(
-            format!("read {topic_partition} at offset {from}"),
-            code,
-            None,
-        )));
+        return Step::Done(Err(Error::broker(what(), code, None)));
     }
 
     let Some(bytes) = answer.records.as_ref().filter(|bytes| !bytes.is_empty()) else {
         let end = answer.last_stable_offset.or(answer.high_watermark);
-        let is_behind = end.is_some_and(|end| from < end);
-        // If a response is full, the remaining partitions are empty.
-        return if is_behind && !is_alone { Step::Alone } else { Step::Done(Ok(None)) };
+        let log_has_more = end.is_some_and(|end| from < end);
+        // Other partitions may have filled the response, which leaves this one empty.
+        return if log_has_more && !is_alone { Step::Alone } else { Step::Done(Ok(None)) };
     };
 
     let aborted = AbortedProducers::new(answer.aborted_transactions.as_deref().unwrap_or_default());
     match first_record(bytes, from, aborted) {
-        Err(error) => {
-            let what = format!("read {topic_partition} at offset {from}");
-            Step::Done(Err(Error::Records { what, reason: error.to_string() }))
-        }
+        Err(error) => failed(error.to_string()),
         Ok((Some(time), _)) => Step::Done(Ok(Some(time))),
-        Ok((None, next)) if next > from => Step::On(next),
+        Ok((None, end_of_batches)) if end_of_batches > from => Step::ContinueAt(end_of_batches),
+        // The size limit of a shared fetch may have cut the first batch.
         Ok((None, _)) if !is_alone => Step::Alone,
-        Ok((None, _)) => {
-            let reason = "the batches sent do not reach the offset".to_owned();
-            Step::Done(Err(Error::Records {
-                what: format!("read {topic_partition} at offset {from}"),
-                reason,
-            }))
-        }
+        Ok((None, _)) => failed("the batches sent do not reach the offset".to_owned()),
     }
 }
 

@@ -170,12 +170,10 @@ impl Client {
                 };
                 let results: TopicResult<Topic> = names.iter().map(described).collect();
 
-                let may_appear = |(_, result): &(String, Result<Topic, Error>)| {
-                    let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-                    matches!(result, Err(error) if error.code() == Some(unknown)
-                    && retry::after_code(unknown, attempt) != RetryDecision::GiveUp)
-                };
-                if !results.iter().any(may_appear) {
+                let unknown = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+                let mut errors = results.iter().filter_map(|(_, result)| result.as_ref().err());
+                let has_unknown_topic = errors.any(|error| error.code() == Some(unknown));
+                if !has_unknown_topic || retry::after_code(unknown, attempt) == RetryDecision::GiveUp {
                     return Ok(results);
                 }
                 tokio::time::sleep(retry::pause(self.options(), attempt, rand::random())).await;
@@ -419,33 +417,20 @@ impl Client {
         let mut done: BTreeMap<String, Result<T, Error>> = BTreeMap::new();
         let mut attempt = 0;
         loop {
-            let mut error_to_retry = None;
-            match ask(&left, tries.wait()).await {
-                Ok(results) => {
-                    let asked: BTreeSet<&String> = left.iter().collect();
-                    for (name, result) in results.into_iter().filter(|(name, _)| asked.contains(name)) {
-                        match result {
-                            Err(error) if is_temporary(&error, attempt) => error_to_retry = Some(error),
-                            // An earlier attempt may have made the change already.
-                            Err(error) if attempt > 0 => {
-                                drop(done.insert(name, Err(interpret_after_retry(error))))
-                            }
-                            result => drop(done.insert(name, result)),
-                        }
-                    }
+            let error_to_retry = match ask(&left, tries.wait()).await {
+                Ok(results) => keep_final_results(&mut done, results, &left, attempt),
+                Err(error) => Some(error),
+            };
+            left.retain(|name| !done.contains_key(name));
 
-                    left.retain(|name| !done.contains_key(name));
-                    // If the response omits a topic, requesting it again would never end.
-                    if error_to_retry.is_none() {
-                        for name in left.drain(..) {
-                            done.insert(name.clone(), Err(missing_in_response(what, &name)));
-                        }
-                    }
+            let Some(error) = error_to_retry else {
+                // The response has omitted the topics that are left. Requesting them again would never end.
+                for name in left {
+                    let error = missing_in_response(what, &name);
+                    done.insert(name, Err(error));
                 }
-                Err(error) => error_to_retry = Some(error),
-            }
-
-            let Some(error) = error_to_retry else { break };
+                break;
+            };
             attempt += 1;
             if let Err(error) = tries.again(error, Route::Controller).await {
                 if done.is_empty() {
@@ -458,6 +443,30 @@ impl Client {
 
         Ok(names.into_iter().filter_map(|name| done.remove(&name).map(|result| (name, result))).collect())
     }
+}
+
+/// Adds the successes and permanent errors of the `requested` topics to `done`. Returns the last temporary error.
+fn keep_final_results<T>(
+    done: &mut BTreeMap<String, Result<T, Error>>,
+    results: TopicResult<T>,
+    requested: &[String],
+    attempt: u32,
+) -> Option<Error> {
+    let requested: BTreeSet<&String> = requested.iter().collect();
+    let mut temporary_error = None;
+    for (name, result) in results.into_iter().filter(|(name, _)| requested.contains(name)) {
+        let result = match result {
+            Err(error) if is_temporary(&error, attempt) => {
+                temporary_error = Some(error);
+                continue;
+            }
+            // An earlier attempt may have made the change already.
+            Err(error) if attempt > 0 => Err(interpret_after_retry(error)),
+            result => result,
+        };
+        done.insert(name, result);
+    }
+    temporary_error
 }
 
 fn replace_results<T>(results: &mut TopicResult<T>, newer: TopicResult<T>) {

@@ -278,11 +278,12 @@ impl Client {
     /// Returns the reason why resources of this type may be hidden from the user, or `None` if there is none.
     fn find_gap(&self, kind: ResourceType) -> BoxFuture<'_, Result<Option<Gap>, Error>> {
         Box::pin(async move {
-            // Groups need no ACLs, only the answer whether they can be read. The cluster has the fewest.
+            // For groups, it only matters whether the request is allowed, so it asks for the type with the fewest ACLs.
             let wanted = if kind == ResourceType::Group { ResourceType::Cluster } else { kind };
             let filter = AclFilter { resource_type: Some(wanted), ..AclFilter::default() };
             let acls = match self.request_acls(&filter).await {
                 Ok(acls) => Some(acls),
+                // Without an authorizer, nothing is hidden.
                 Err(Error::Unsupported { .. } | Error::Broker { code: ErrorCode::SECURITY_DISABLED, .. }) => {
                     return Ok(None);
                 }
@@ -293,31 +294,41 @@ impl Client {
             };
             let may_read_acls = acls.is_some();
 
-            if kind == ResourceType::Group {
-                return Ok((!may_read_acls).then(|| Gap::missing(DESCRIBE_CLUSTER, "")));
+            match kind {
+                // The right that lists ACLs, Describe on the cluster, also lists all groups.
+                ResourceType::Group if may_read_acls => Ok(None),
+                ResourceType::Group => Ok(Some(Gap::missing(DESCRIBE_CLUSTER, ""))),
+                ResourceType::User => Ok(self.gap_in_tokens(may_read_acls).await),
+                _ => self.gap_by_probing(kind, acls.as_deref()).await,
             }
-            if kind == ResourceType::User {
-                // No request reveals this right. Only brokers and administrators have ClusterAction, so it stands in.
-                let allowed = self.cluster_operations().await;
-                let is_admin =
-                    may_read_acls && allowed.is_none_or(|all| all.allows(AclOperation::ClusterAction));
-                let detail = " to see those of other owners";
-                return Ok((!is_admin).then(|| Gap::missing("DescribeTokens on all users", detail)));
-            }
-
-            let mut probes = probes(kind, acls.as_deref().unwrap_or_default());
-            if kind == ResourceType::Topic {
-                // A topic in the metadata is visible, so it needs no probe.
-                let view = self.view();
-                probes.retain(|probe| view.topic(&probe.name).is_none());
-            }
-            if let Some(probe) = self.first_denied(kind, &probes).await? {
-                let listing =
-                    if kind == ResourceType::Topic { Listing::Topics } else { Listing::TransactionalIds };
-                return Ok(Some(Gap::missing(&format!("Describe on all {}", listing.name()), &probe.detail)));
-            }
-            Ok((!may_read_acls).then(|| Gap::missing(DESCRIBE_CLUSTER, " to check that no ACL hides any")))
         })
+    }
+
+    /// Returns the gap in the delegation tokens of other owners.
+    async fn gap_in_tokens(&self, may_read_acls: bool) -> Option<Gap> {
+        // No request reveals the right DescribeTokens. Only brokers and administrators have ClusterAction, so it stands in.
+        let allowed = self.cluster_operations().await;
+        let is_admin = may_read_acls && allowed.is_none_or(|all| all.allows(AclOperation::ClusterAction));
+        let detail = " to see those of other owners";
+        (!is_admin).then(|| Gap::missing("DescribeTokens on all users", detail))
+    }
+
+    /// Returns the gap in topics or transactional ids, by asking a broker for names that the ACLs may hide. `acls` is `None`
+    /// if the user may not read them.
+    async fn gap_by_probing(&self, kind: ResourceType, acls: Option<&[Acl]>) -> Result<Option<Gap>, Error> {
+        let mut probes = probes(kind, acls.unwrap_or_default());
+        if kind == ResourceType::Topic {
+            // A topic in the metadata is visible, so it needs no probe.
+            let view = self.view();
+            probes.retain(|probe| view.topic(&probe.name).is_none());
+        }
+
+        if let Some(probe) = self.first_denied(kind, &probes).await? {
+            let listing =
+                if kind == ResourceType::Topic { Listing::Topics } else { Listing::TransactionalIds };
+            return Ok(Some(Gap::missing(&format!("Describe on all {}", listing.name()), &probe.detail)));
+        }
+        Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, " to check that no ACL hides any")))
     }
 
     /// Returns the first probe that a broker denies. The requests start small, because brokers log every denial.

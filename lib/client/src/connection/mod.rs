@@ -575,11 +575,8 @@ where
         match frames.next_frame() {
             Ok(Some(frame)) => {
                 // The memory of large responses is kept only while they continue.
-                if frame.len() < READ_BYTES
-                    && frames.buffer().is_empty()
-                    && frames.buffer().capacity() > READ_BYTES
-                {
-                    drop(std::mem::take(frames.buffer()));
+                if frame.len() < READ_BYTES {
+                    release_large_buffer(&mut frames);
                 }
                 if let Err(reason) = shared.answer(frame) {
                     break Failure::InvalidResponse(reason);
@@ -591,9 +588,8 @@ where
             Ok(None) => {
                 let after = frame_started.get_or_insert_with(Instant::now).elapsed();
                 let bytes = frames.buffer().len();
-                let is_too_slow = after >= DRIP_AFTER && (bytes as u64) < DRIP_BYTES * after.as_secs();
                 // Records may come from a slow disk.
-                if is_too_slow && !shared.awaits_records() {
+                if is_too_slow(bytes, after) && !shared.awaits_records() {
                     break Failure::TooSlow { bytes, after };
                 }
             }
@@ -613,19 +609,40 @@ where
             }
             Ok(0) => break CLOSED.to_owned().into(),
             Ok(_) => {}
-            // The broker closed the connection without a TLS close_notify.
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => break CLOSED.to_owned().into(),
-            Err(error) => {
-                break match (NotConnected::reason_in(&error), &tls, error.get_ref()) {
-                    (Some(reason), _, _) => Failure::NotConnected(reason),
-                    (None, Some(tls), Some(_)) => Failure::Security(tls.explain(&error, false)),
-                    _ => error.to_string().into(),
-                };
-            }
+            Err(error) => break read_failure(&error, tls.as_ref()),
         }
     };
 
     shared.fail(failure);
+}
+
+/// Frees a buffer that has grown for large responses, if it holds no data.
+fn release_large_buffer(frames: &mut FrameReader) {
+    let buffer = frames.buffer();
+    if buffer.is_empty() && buffer.capacity() > READ_BYTES {
+        drop(std::mem::take(buffer));
+    }
+}
+
+/// Returns true if an incomplete response arrives at less than the minimum rate.
+fn is_too_slow(received_bytes: usize, elapsed: Duration) -> bool {
+    elapsed >= DRIP_AFTER && (received_bytes as u64) < DRIP_BYTES * elapsed.as_secs()
+}
+
+/// Returns the cause of a failed read.
+fn read_failure(error: &io::Error, tls: Option<&Tls>) -> Failure {
+    // The broker closed the connection without a TLS close_notify.
+    if error.kind() == io::ErrorKind::UnexpectedEof {
+        return CLOSED.to_owned().into();
+    }
+    if let Some(reason) = NotConnected::reason_in(error) {
+        return Failure::NotConnected(reason);
+    }
+    match tls {
+        // An error of TLS wraps another error, unlike one of the socket.
+        Some(tls) if error.get_ref().is_some() => Failure::Security(tls.explain(error, false)),
+        _ => error.to_string().into(),
+    }
 }
 
 const CLOSED: &str = "the broker closed the connection";

@@ -165,7 +165,7 @@ impl Consumer {
             locating.is_asking = false;
             let outcome =
                 locating.delay.failed(options, locating.plan.has_end().then_some(most), Instant::now());
-            self.stale_at = Some(Instant::now());
+            self.refresh_at = Some(Instant::now());
             if self.report_failure(&partition, outcome, error) {
                 self.locating.insert(partition, locating);
             }

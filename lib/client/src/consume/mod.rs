@@ -49,9 +49,9 @@ struct PartitionReader {
     /// Leader epoch of the batch before `next`.
     last_epoch: Option<LeaderEpoch>,
     is_fetching: bool,
-    /// Number of the last fetch that returned records. The partition that has waited longest comes first in the next
+    /// Number of the last chunk with its records. The partition that has waited longest comes first in the next
     /// fetch.
-    served: u64,
+    last_chunk_number: u64,
     /// Replica to read from instead of the leader, and the end of this preference (KIP-392).
     preferred: Option<(NodeId, Instant)>,
     /// Time since which an open transaction hides the next record, and true if this has been reported.
@@ -67,7 +67,7 @@ impl PartitionReader {
             until: span.until,
             last_epoch: None,
             is_fetching: false,
-            served: 0,
+            last_chunk_number: 0,
             preferred: None,
             blocked: None,
             delay: RetryDelay::default(),
@@ -76,6 +76,18 @@ impl PartitionReader {
 
     fn is_done(&self) -> bool {
         self.until.is_some_and(|until| self.next >= until)
+    }
+
+    /// Returns the replica to read from instead of the leader, unless that preference has expired.
+    fn preferred_replica(&self, now: Instant) -> Option<NodeId> {
+        let (replica, until) = self.preferred?;
+        (until > now).then_some(replica)
+    }
+
+    /// Returns the epoch of the last batch if the leader has changed since. Only then can the log have diverged.
+    fn last_epoch_before(&self, leader_epoch: Option<LeaderEpoch>) -> Option<LeaderEpoch> {
+        let last_epoch = self.last_epoch?;
+        (last_epoch < leader_epoch?).then_some(last_epoch)
     }
 }
 
@@ -142,8 +154,10 @@ pub struct Consumer {
     events: VecDeque<ReadEvent>,
     /// Size of the records in `events`.
     ready_bytes: usize,
-    served: u64,
-    stale_at: Option<Instant>,
+    /// Number of chunks that have been stored, over all partitions.
+    chunk_count: u64,
+    /// Time of the next metadata update.
+    refresh_at: Option<Instant>,
 }
 
 impl Consumer {
@@ -161,8 +175,8 @@ impl Consumer {
             may_fetch: true,
             events: VecDeque::new(),
             ready_bytes: 0,
-            served: 0,
-            stale_at: None,
+            chunk_count: 0,
+            refresh_at: None,
         }
     }
 
@@ -327,8 +341,9 @@ impl Consumer {
     fn send_fetches(&mut self) -> Option<Instant> {
         let now = Instant::now();
         let mut wake_at = self.locate(now);
-        // No timer is needed: there are events to return, and the next call plans again.
-        if self.ready_bytes >= usize::try_from(self.options.max_bytes).unwrap_or(0) {
+        let is_buffer_full = self.ready_bytes >= usize::try_from(self.options.max_bytes).unwrap_or(0);
+        if is_buffer_full {
+            // No timer is needed: there are events to return, and the next call plans again.
             return None;
         }
 
@@ -336,11 +351,11 @@ impl Consumer {
         self.lose_recreated_topics();
 
         let mut by_broker: BTreeMap<NodeId, Vec<fetch::FetchRange>> = BTreeMap::new();
-        let mut open: Vec<(&TopicPartition, &PartitionReader)> =
+        let mut fetchable: Vec<(&TopicPartition, &PartitionReader)> =
             self.readings.iter().filter(|(_, reading)| !reading.is_done() && !reading.is_fetching).collect();
         // A response has a size limit, so the partition that has waited longest comes first.
-        open.sort_by_key(|(_, reading)| reading.served);
-        for (topic_partition, reading) in open {
+        fetchable.sort_by_key(|(_, reading)| reading.last_chunk_number);
+        for (topic_partition, reading) in fetchable {
             if let Some(at) = reading.delay.retry_at.filter(|at| *at > now) {
                 wake_at = Some(wake_at.map_or(at, |known| known.min(at)));
                 continue;
@@ -348,30 +363,28 @@ impl Consumer {
 
             let leader = self.client.view().leader(&topic_partition.topic, topic_partition.partition);
             let Some((leader, epoch)) = leader else {
-                self.stale_at.get_or_insert(now + self.client.options().retry_backoff);
+                self.refresh_at.get_or_insert(now + self.client.options().retry_backoff);
                 continue;
             };
-            let preferred = reading.preferred.filter(|(_, until)| *until > now).map(|(replica, _)| replica);
-            let broker = preferred.unwrap_or(leader);
-            if !self.busy.contains(&broker) {
-                // Only another leader can have another log.
-                let last_epoch = reading.last_epoch.filter(|last| preferred.is_none() && Some(*last) < epoch);
-                let wanted = fetch::FetchRange {
-                    topic_partition: topic_partition.clone(),
-                    from: reading.next,
-                    epoch,
-                    last_epoch,
-                };
-                by_broker.entry(broker).or_default().push(wanted);
+            let (broker, last_epoch) = match reading.preferred_replica(now) {
+                Some(replica) => (replica, None),
+                None => (leader, reading.last_epoch_before(epoch)),
+            };
+            if self.busy.contains(&broker) {
+                continue;
             }
+
+            let topic_partition = topic_partition.clone();
+            let wanted = fetch::FetchRange { topic_partition, from: reading.next, epoch, last_epoch };
+            by_broker.entry(broker).or_default().push(wanted);
         }
 
         for (broker, wanted) in by_broker {
             self.spawn_fetch(broker, wanted);
         }
 
-        let stale_at = *self.stale_at.get_or_insert(now + METADATA_MAX_AGE);
-        Some(wake_at.map_or(stale_at, |at| at.min(stale_at)))
+        let refresh_at = *self.refresh_at.get_or_insert(now + METADATA_MAX_AGE);
+        Some(wake_at.map_or(refresh_at, |at| at.min(refresh_at)))
     }
 
     /// Sends one fetch request in the background, and marks the broker and the partitions as busy.
@@ -396,11 +409,11 @@ impl Consumer {
     /// partitions that no longer exist, and postpones others without a leader. Fails if the login fails while a partition
     /// waits for its leader.
     async fn refresh(&mut self) -> Result<(), Error> {
-        if self.stale_at.is_none_or(|at| at > Instant::now()) {
+        if self.refresh_at.is_none_or(|at| at > Instant::now()) {
             return Ok(());
         }
 
-        self.stale_at = None;
+        self.refresh_at = None;
         let names: BTreeSet<Arc<str>> =
             self.assignment().map(|topic_partition| Arc::clone(&topic_partition.topic)).collect();
         let names: Vec<&str> = names.iter().map(|name| &**name).collect();
@@ -415,24 +428,8 @@ impl Consumer {
                 }
             };
 
-        for (topic, known) in &mut self.watched {
-            let count = self.client.view().topic(topic).map_or(0, |topic| topic.partitions.len());
-            if count > *known {
-                let before = std::mem::replace(known, count);
-                self.events.push_back(ReadEvent::Grown { topic: Arc::clone(topic), before, count });
-            }
-        }
-
-        let has_leader = |topic_partition: &TopicPartition| {
-            self.client.view().leader(&topic_partition.topic, topic_partition.partition).is_some()
-        };
-        let open = self.readings.iter().filter(|(_, reading)| !reading.is_done());
-        let leaderless: Vec<TopicPartition> = open
-            .map(|(topic_partition, _)| topic_partition)
-            .filter(|topic_partition| !has_leader(topic_partition))
-            .cloned()
-            .collect();
-        for topic_partition in leaderless {
+        self.report_grown_topics();
+        for topic_partition in self.leaderless_partitions() {
             let code =
                 failed.get(&*topic_partition.topic).copied().unwrap_or(ErrorCode::LEADER_NOT_AVAILABLE);
             let error = Error::broker(format!("read {topic_partition}"), code, None);
@@ -443,6 +440,29 @@ impl Consumer {
             }
         }
         Ok(())
+    }
+
+    /// Reports the watched topics that have more partitions than before.
+    fn report_grown_topics(&mut self) {
+        for (topic, known) in &mut self.watched {
+            let count = self.client.view().topic(topic).map_or(0, |topic| topic.partitions.len());
+            if count > *known {
+                let before = std::mem::replace(known, count);
+                self.events.push_back(ReadEvent::Grown { topic: Arc::clone(topic), before, count });
+            }
+        }
+    }
+
+    /// Returns the partitions that have no leader and have not been read to their end.
+    fn leaderless_partitions(&self) -> Vec<TopicPartition> {
+        let view = self.client.view();
+        let mut leaderless = Vec::new();
+        for (partition, reading) in &self.readings {
+            if !reading.is_done() && view.leader(&partition.topic, partition.partition).is_none() {
+                leaderless.push(partition.clone());
+            }
+        }
+        leaderless
     }
 
     /// Returns true if a partition has no leader, or if its last fetch has failed.
@@ -463,7 +483,7 @@ impl Consumer {
         let outcome = reading.delay.failed(options, reading.until.map(|_| options.timeout), Instant::now());
         // The leader may have changed, so the metadata is updated before the next attempt.
         let before = reading.delay.retry_at.map(|at| at - options.retry_backoff / 2);
-        self.stale_at = self.stale_at.into_iter().chain(before).min();
+        self.refresh_at = self.refresh_at.into_iter().chain(before).min();
         if !self.report_failure(partition, outcome, error) {
             self.readings.remove(partition);
         }

@@ -174,13 +174,14 @@ impl Client {
             look_up(Lookup::End, all.clone()),
             look_up(Lookup::LogStart, all)
         );
-        let offset =
-            |found: &FoundOffsets, plan: &ReadPlan| found.get(&plan.topic_partition)?.as_ref().ok()?.offset;
 
-        // A retry can change the order of the lookups. Records that arrive in between must not look like an open transaction.
-        let ends_before_high_watermark = |plan: &&ReadPlan| {
-            offset(&ends, plan).is_some_and(|end| Some(end) < offset(&high_watermarks, plan))
-        };
+        // An end below the high watermark looks like an open transaction. It may only be older, because a retry can change
+        // the order of the lookups, so it is looked up again.
+        let ends_before_high_watermark =
+            |plan: &&ReadPlan| match (offset_in(&ends, plan), offset_in(&high_watermarks, plan)) {
+                (Some(end), Some(high_watermark)) => end < high_watermark,
+                _ => false,
+            };
         let to_recheck = plans.iter().filter(ends_before_high_watermark).collect();
         ends.extend(look_up(Lookup::End, to_recheck).await);
 
@@ -190,14 +191,20 @@ impl Client {
         let (at_start, at_stop) =
             tokio::join!(look_up(Lookup::StartTime, available.clone()), look_up(Lookup::StopTime, available));
 
-        let answers = [high_watermarks, ends, starts, at_start, at_stop];
-        let located = |plan: &ReadPlan| Ok(span(plan, answers.each_ref().map(|found| offset(found, plan))));
-        let mut spans: BTreeMap<_, _> =
-            plans.iter().map(|plan| (plan.topic_partition.clone(), located(plan))).collect();
+        let mut lookups = [high_watermarks, ends, starts, at_start, at_stop];
+        let mut spans = BTreeMap::new();
+        for plan in plans {
+            let offsets = lookups.each_ref().map(|found| offset_in(found, plan));
+            spans.insert(plan.topic_partition.clone(), Ok(span(plan, offsets)));
+        }
 
         // A failed lookup replaces the range of its partition. The order is reversed so that the first error wins.
-        let results = answers.into_iter().rev().flatten();
-        spans.extend(results.filter_map(|(partition, found)| Some((partition, Err(found.err()?)))));
+        lookups.reverse();
+        for (partition, found) in lookups.into_iter().flatten() {
+            if let Err(error) = found {
+                spans.insert(partition, Err(error));
+            }
+        }
         spans
     }
 
@@ -221,6 +228,11 @@ impl Client {
             }
         }
     }
+}
+
+/// Returns the offset that a lookup has found for the partition of a plan.
+fn offset_in(found: &FoundOffsets, plan: &ReadPlan) -> Option<Offset> {
+    found.get(&plan.topic_partition)?.as_ref().ok()?.offset
 }
 
 /// Combines the results of each [`Lookup`].

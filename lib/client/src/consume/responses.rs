@@ -136,10 +136,10 @@ impl Consumer {
         let decode::DecodedPart { batches, next, last_epoch, mut damage } = decode::decode(&part, bytes);
 
         if next > from {
-            self.served += 1;
+            self.chunk_count += 1;
             reading.next = next;
             reading.last_epoch = last_epoch;
-            reading.served = self.served;
+            reading.last_chunk_number = self.chunk_count;
             reading.blocked = None;
 
             let marks = LogMarks {

@@ -86,12 +86,14 @@ impl GroupConsumer {
     /// Starts to read at the committed offsets, or at the position in the options. A partition that this member had
     /// before the rebalance continues at its position, unless the committed offset is later. `partitions` must be in
     /// ascending order.
-    pub(super) async fn begin(&mut self, partitions: &[TopicPartition]) -> Result<(), Error> {
+    pub(super) async fn start_reading(&mut self, partitions: &[TopicPartition]) -> Result<(), Error> {
         let committed = self.client.stable_offsets(&self.options.group).await?;
         let committed =
             |topic_partition: &TopicPartition| committed.get(topic_partition).map(|found| found.offset);
-        self.resumed.retain(|topic_partition, own| {
-            partitions.binary_search(topic_partition).is_ok() && committed(topic_partition) <= Some(*own)
+        self.resumed.retain(|topic_partition, position| {
+            let is_assigned = partitions.binary_search(topic_partition).is_ok();
+            let is_overtaken = committed(topic_partition).is_some_and(|offset| offset > *position);
+            is_assigned && !is_overtaken
         });
 
         // The counts at the first assignment show which partitions are added later.
@@ -104,22 +106,23 @@ impl GroupConsumer {
 
         for topic_partition in partitions {
             // All records of an added partition are new, so none of them is before the start position.
-            let first_count = self.first_counts.get(&topic_partition.topic).copied();
-            let index = usize::try_from(topic_partition.partition.0).ok();
-            let is_added = first_count.zip(index).is_some_and(|(count, index)| index >= count);
-            let start = if is_added { StartAt::Earliest } else { self.options.start };
+            let start = if self.is_added(topic_partition) { StartAt::Earliest } else { self.options.start };
             let plan = ReadPlan {
                 topic_partition: topic_partition.clone(),
                 start,
                 to_the_end: self.options.to_the_end,
                 stop: None,
             };
-            self.consumer.add_committed(
-                plan,
-                self.resumed.get(topic_partition).copied().or(committed(topic_partition)),
-            );
+            let position = self.resumed.get(topic_partition).copied().or(committed(topic_partition));
+            self.consumer.add_committed(plan, position);
         }
         Ok(())
+    }
+
+    /// Returns true if the partition was added to its topic after the first assignment.
+    fn is_added(&self, topic_partition: &TopicPartition) -> bool {
+        let Some(first_count) = self.first_counts.get(&topic_partition.topic) else { return false };
+        usize::try_from(topic_partition.partition.0).is_ok_and(|index| index >= *first_count)
     }
 
     /// Returns true if the last rebalance has left the partition with this member, at its own position.

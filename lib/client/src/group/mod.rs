@@ -274,28 +274,7 @@ impl GroupConsumer {
 
         let began = Instant::now();
         loop {
-            let joined = self.ask_to_join().await?;
-            let code = ErrorCode(joined.error_code);
-            match code {
-                ErrorCode::NONE => {}
-                ErrorCode::MEMBER_ID_REQUIRED => {
-                    self.check_time(began, code)?;
-                    self.member_id = joined.member_id.as_str().to_owned();
-                    continue;
-                }
-                ErrorCode::UNKNOWN_MEMBER_ID => {
-                    self.member_id.clear();
-                    self.check_time(began, code)?;
-                    continue;
-                }
-                ErrorCode::REBALANCE_IN_PROGRESS => {
-                    self.check_time(began, code)?;
-                    tokio::time::sleep(self.client.options().retry_backoff).await;
-                    continue;
-                }
-                code => return Err(self.refused("join", code)),
-            }
-
+            let joined = self.join_generation(began).await?;
             self.member_id = joined.member_id.as_str().to_owned();
             let generation = joined.generation_id;
             let assignments = if joined.leader == joined.member_id {
@@ -303,10 +282,11 @@ impl GroupConsumer {
             } else {
                 Vec::new()
             };
+
             match self.sync(generation, assignments).await? {
                 Ok(partitions) => {
                     let heartbeat_at = Instant::now() + self.heartbeat_interval();
-                    self.begin(&partitions).await?;
+                    self.start_reading(&partitions).await?;
                     self.state = State::Member { generation, heartbeat_at };
                     self.assigned = Some(partitions.len());
                     return Ok(partitions);
@@ -315,14 +295,38 @@ impl GroupConsumer {
                     if code == ErrorCode::UNKNOWN_MEMBER_ID {
                         self.member_id.clear();
                     }
-                    self.check_time(began, code)?;
+                    self.check_join_deadline(began, code)?;
                 }
             }
         }
     }
 
+    /// Repeats JoinGroup until the coordinator admits this member to a generation.
+    async fn join_generation(&mut self, began: Instant) -> Result<JoinGroupResponse, Error> {
+        loop {
+            let response = self.ask_to_join().await?;
+            let code = ErrorCode(response.error_code);
+            match code {
+                ErrorCode::NONE => return Ok(response),
+                ErrorCode::MEMBER_ID_REQUIRED => {
+                    self.check_join_deadline(began, code)?;
+                    self.member_id = response.member_id.as_str().to_owned();
+                }
+                ErrorCode::UNKNOWN_MEMBER_ID => {
+                    self.member_id.clear();
+                    self.check_join_deadline(began, code)?;
+                }
+                ErrorCode::REBALANCE_IN_PROGRESS => {
+                    self.check_join_deadline(began, code)?;
+                    tokio::time::sleep(self.client.options().retry_backoff).await;
+                }
+                code => return Err(self.refused("join", code)),
+            }
+        }
+    }
+
     /// Fails if a rebalance takes too long.
-    fn check_time(&self, began: Instant, code: ErrorCode) -> Result<(), Error> {
+    fn check_join_deadline(&self, began: Instant, code: ErrorCode) -> Result<(), Error> {
         let after = self.options.join_timeout + self.client.options().timeout;
         if began.elapsed() < after {
             return Ok(());

@@ -24,12 +24,10 @@ use crate::connection::Connection;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
+use crate::topic_naming::TopicNaming;
 
 /// API key of Produce.
 const PRODUCE: i16 = 0;
-
-/// First version that identifies topics by id.
-const BY_ID: i16 = 13;
 
 /// Last version in which the producer itself adds partitions to its transaction (KIP-890).
 const TRANSACTIONAL_LAST: i16 = 11;
@@ -129,32 +127,21 @@ async fn send(
     attempt: &ProduceAttempt<'_>,
 ) -> Result<ProduceResults, Error> {
     let ProduceAttempt { batches, acks, transactional_id, until } = *attempt;
-    let mut version = connection.choose(PRODUCE, "Produce")?;
+    let mut max_version = connection.choose(PRODUCE, "Produce")?;
     if transactional_id.is_some() {
-        version = version.min(TRANSACTIONAL_LAST);
+        max_version = max_version.min(TRANSACTIONAL_LAST);
     }
-    let ids: BTreeMap<Arc<str>, kr_wire::ids::TopicId> = {
-        let view = client.view();
-        let id = |topic: &Arc<str>| Some((Arc::clone(topic), view.topic(topic)?.id?));
-        batches.iter().filter_map(|(key, _)| id(&key.topic)).collect()
-    };
-    // If the id of a topic is unknown, use the last version that identifies topics by name.
-    if version >= BY_ID && batches.iter().any(|(key, _)| !ids.contains_key(&key.topic)) {
-        version = BY_ID - 1;
-    }
+    let naming = TopicNaming::choose(&client.view(), max_version, batches.iter().map(|(key, _)| &key.topic));
+    let version = naming.version;
 
     let mut topics: BTreeMap<&Arc<str>, Vec<ProducePartition>> = BTreeMap::new();
     for (key, bytes) in batches {
         let partition = ProducePartition { index: key.partition, records: Some(bytes.clone()) };
         topics.entry(&key.topic).or_default().push(partition);
     }
-    let reference = |topic: &Arc<str>| match ids.get(topic) {
-        Some(id) if version >= BY_ID => TopicRef::Id(*id),
-        _ => TopicRef::Name(wire_text(topic)),
-    };
     // The response may contain only the ids.
     let names: BTreeMap<TopicRef, Arc<str>> =
-        topics.keys().map(|topic| (reference(topic), Arc::clone(topic))).collect();
+        topics.keys().map(|topic| (naming.reference(topic), Arc::clone(topic))).collect();
 
     let wait = client.options().request_timeout;
     let request = ProduceRequest {
@@ -163,7 +150,7 @@ async fn send(
         timeout_ms: i32::try_from(wait.as_millis()).unwrap_or(i32::MAX),
         topics: topics
             .into_iter()
-            .map(|(topic, partitions)| ProduceTopic { topic: reference(topic), partitions })
+            .map(|(topic, partitions)| ProduceTopic { topic: naming.reference(topic), partitions })
             .collect(),
     };
 

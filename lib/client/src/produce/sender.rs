@@ -67,14 +67,24 @@ impl Default for TopicState {
     }
 }
 
+/// Partitions that can send a batch now, and the reasons to look at the others again.
+#[derive(Default)]
+struct ReadyPartitions {
+    by_connection: BTreeMap<LeaderConnection, Vec<TopicPartition>>,
+    /// Earliest time at which another partition becomes ready.
+    next_ready_at: Option<Instant>,
+    /// True if a partition would be ready if it had a leader.
+    is_leader_missing: bool,
+}
+
 struct Sender {
     client: Client,
     options: ProducerOptions,
     /// Transaction that all records belong to, if any.
-    scope: Option<Arc<TransactionState>>,
+    transaction: Option<Arc<TransactionState>>,
     is_adding: bool,
     /// Error after which no more records are written.
-    broken: Option<Arc<Error>>,
+    fatal_error: Option<Arc<Error>>,
     identity: Option<Identity>,
     is_identifying: bool,
     topics: BTreeMap<Arc<str>, TopicState>,
@@ -96,16 +106,16 @@ struct Sender {
 pub(super) async fn run(
     client: Client,
     options: ProducerOptions,
-    scope: Option<Arc<TransactionState>>,
+    transaction: Option<Arc<TransactionState>>,
     mut queue: mpsc::Receiver<Command>,
 ) {
     let mut sender = Sender {
         client,
         options,
-        identity: scope.as_ref().map(|scope| scope.identity),
-        scope,
+        identity: transaction.as_ref().map(|transaction| transaction.identity),
+        transaction,
         is_adding: false,
-        broken: None,
+        fatal_error: None,
         is_identifying: false,
         topics: BTreeMap::new(),
         partitions: BTreeMap::new(),
@@ -152,7 +162,7 @@ impl Sender {
             Command::Send(records) => self.enqueue(records, now),
             Command::SendBatch(EncodedBatch { partition, bytes, start, results }) => {
                 let batch = Batch { bytes, receivers: Receivers::Batch(partition.clone(), results) };
-                if let Some(error) = &self.broken {
+                if let Some(error) = &self.fatal_error {
                     return batch.finish(Err(Arc::clone(error)));
                 }
                 if self.client.view().topic(&partition.topic).is_none() && !self.is_refreshing {
@@ -180,18 +190,18 @@ impl Sender {
 
     /// Adds records of one topic to the queues of their partitions, or lets them wait for its metadata.
     fn enqueue_for(&mut self, name: Arc<str>, records: impl Iterator<Item = PendingRecord>, now: Instant) {
-        if let Some(error) = &self.broken {
+        if let Some(error) = &self.fatal_error {
             return records.for_each(|pending| pending.ticket.send(Err(Arc::clone(error))));
         }
 
-        let count = self.client.view().topic(&name).map(|topic| topic.partitions.len());
+        let count = self.client.view().topic(&name).map_or(0, |topic| topic.partitions.len());
+        let count = i32::try_from(count).unwrap_or(0);
         let topic = self.topics.entry(Arc::clone(&name)).or_default();
         // The metadata can arrive before the task that asked for it ends, and a record must not overtake waiting ones.
-        let count = if topic.unassigned.is_empty() { count } else { None };
-        let Some(count) = count.and_then(|count| i32::try_from(count).ok()).filter(|count| *count > 0) else {
+        if count == 0 || !topic.unassigned.is_empty() {
             topic.unassigned.extend(records);
             return self.want_metadata(name, Duration::ZERO);
-        };
+        }
 
         // Successive records often have the same partition, so keeping its queue saves a lookup.
         let mut last: Option<(_, &mut PartitionQueue)> = None;
@@ -236,56 +246,19 @@ impl Sender {
             return wake_at;
         }
 
-        // A producer id without epochs left is replaced, except in a transaction.
-        if self.scope.is_none() && self.partitions.values().any(|queue| queue.has_exhausted(self.identity)) {
-            self.identity = None;
-        }
-        let needs_id = self.options.idempotent && self.identity.is_none();
-        if needs_id && self.partitions.values().any(PartitionQueue::has_waiting_records) {
-            self.identify();
-        }
+        self.request_producer_id_if_needed();
         self.add_to_transaction();
 
-        let linger = if self.flushers.is_empty() { self.options.linger } else { Duration::ZERO };
-        let mut by_connection: BTreeMap<LeaderConnection, Vec<TopicPartition>> = BTreeMap::new();
-        let mut is_leaderless = false;
-        for (key, queue) in &mut self.partitions {
-            let Some(ready_at) = queue.ready_at(linger, self.options.batch_max_bytes, now) else { continue };
-            if ready_at > now {
-                wake_at = earlier(wake_at, ready_at);
-                continue;
-            }
-            let waits_for_transaction = self.scope.as_ref().is_some_and(|scope| !scope.added().contains(key));
-            // Only a new batch needs the producer id.
-            let waits_for_id = needs_id && queue.head().is_none();
-            if waits_for_transaction || self.broken.is_some() || waits_for_id {
-                continue;
-            }
-
-            let leader = self.client.view().leader(&key.topic, key.partition);
-            let Some((leader, _)) = leader else {
-                self.stale.insert(Arc::clone(&key.topic));
-                is_leaderless = true;
-                continue;
-            };
-            if let Some(until) = self.throttled.get(&leader).filter(|until| **until > now) {
-                queue.await_throttle(now, *until);
-                wake_at = earlier(wake_at, *until);
-                continue;
-            }
-
-            // A batch that is being retried must not delay other partitions.
-            let is_retry = queue.head().is_some_and(|head| head.attempt > 0);
-            let usage = if is_retry { ConnectionUse::Repeated } else { ConnectionUse::Produce };
-            by_connection.entry((leader, usage)).or_default().push(key.clone());
-        }
-
-        for (connection, keys) in by_connection {
+        let ready = self.ready_partitions(now);
+        for (connection, keys) in ready.by_connection {
             self.send_requests(connection, keys, now);
+        }
+        if let Some(at) = ready.next_ready_at {
+            wake_at = earlier(wake_at, at);
         }
 
         // The metadata is updated soon if a leader is missing, and otherwise periodically.
-        if is_leaderless {
+        if ready.is_leader_missing {
             self.refresh_at = earlier(self.refresh_at, now + self.client.options().retry_backoff);
         } else if self.refresh_at.is_none() && !self.is_refreshing {
             self.stale.extend(self.topics.keys().cloned());
@@ -295,6 +268,64 @@ impl Sender {
             Some(at) if !self.is_refreshing => earlier(wake_at, at),
             _ => wake_at,
         }
+    }
+
+    /// Returns true if new batches must wait for a producer id.
+    fn lacks_producer_id(&self) -> bool {
+        self.options.idempotent && self.identity.is_none()
+    }
+
+    /// Requests a producer id if records wait for one. An id without epochs left is replaced, except in a transaction.
+    fn request_producer_id_if_needed(&mut self) {
+        if self.transaction.is_none()
+            && self.partitions.values().any(|queue| queue.has_exhausted(self.identity))
+        {
+            self.identity = None;
+        }
+        if self.lacks_producer_id() && self.partitions.values().any(PartitionQueue::has_waiting_records) {
+            self.identify();
+        }
+    }
+
+    /// Finds the partitions that can send a batch now. Marks the metadata of a topic as stale if a leader is missing.
+    fn ready_partitions(&mut self, now: Instant) -> ReadyPartitions {
+        let lacks_producer_id = self.lacks_producer_id();
+        // Records do not linger while a caller waits for a flush.
+        let linger = if self.flushers.is_empty() { self.options.linger } else { Duration::ZERO };
+
+        let mut ready = ReadyPartitions::default();
+        for (key, queue) in &mut self.partitions {
+            let Some(ready_at) = queue.ready_at(linger, self.options.batch_max_bytes, now) else { continue };
+            if ready_at > now {
+                ready.next_ready_at = earlier(ready.next_ready_at, ready_at);
+                continue;
+            }
+            let waits_for_transaction =
+                self.transaction.as_ref().is_some_and(|transaction| !transaction.added().contains(key));
+            // Only a new batch needs the producer id.
+            let waits_for_id = lacks_producer_id && queue.head().is_none();
+            if waits_for_transaction || self.fatal_error.is_some() || waits_for_id {
+                continue;
+            }
+
+            let leader = self.client.view().leader(&key.topic, key.partition);
+            let Some((leader, _)) = leader else {
+                self.stale.insert(Arc::clone(&key.topic));
+                ready.is_leader_missing = true;
+                continue;
+            };
+            if let Some(until) = self.throttled.get(&leader).filter(|until| **until > now) {
+                queue.await_throttle(now, *until);
+                ready.next_ready_at = earlier(ready.next_ready_at, *until);
+                continue;
+            }
+
+            // A retry uses a separate connection, so that it does not delay other partitions.
+            let is_retry = queue.head().is_some_and(|head| head.attempt > 0);
+            let usage = if is_retry { ConnectionUse::Repeated } else { ConnectionUse::Produce };
+            ready.by_connection.entry((leader, usage)).or_default().push(key.clone());
+        }
+        ready
     }
 
     fn handle_result(&mut self, completed: RequestResult) {
@@ -330,7 +361,7 @@ impl Sender {
 
     /// Fails all records that are not in a pending request, and all later ones.
     fn fail_permanently(&mut self, error: &Arc<Error>) {
-        self.broken.get_or_insert_with(|| Arc::clone(error));
+        self.fatal_error.get_or_insert_with(|| Arc::clone(error));
         self.fail_all(error, None);
         for queue in self.partitions.values_mut() {
             queue.fail_waiting(error);
@@ -343,13 +374,13 @@ impl Sender {
 
     /// Adds partitions that have records for the first time to the transaction.
     fn add_to_transaction(&mut self) {
-        if self.is_adding || self.broken.is_some() {
+        if self.is_adding || self.fatal_error.is_some() {
             return;
         }
-        let Some(scope) = self.scope.clone() else { return };
+        let Some(transaction) = self.transaction.clone() else { return };
 
         let keys: Vec<TopicPartition> = {
-            let added = scope.added();
+            let added = transaction.added();
             let has_news =
                 |(key, queue): &(&TopicPartition, &PartitionQueue)| !queue.is_idle() && !added.contains(*key);
             self.partitions.iter().filter(has_news).map(|(key, _)| key.clone()).collect()
@@ -360,7 +391,8 @@ impl Sender {
 
         self.is_adding = true;
         let client = self.client.clone();
-        self.flights.spawn(async move { RequestResult::Added(add_partitions(&client, &scope, &keys).await) });
+        self.flights
+            .spawn(async move { RequestResult::Added(add_partitions(&client, &transaction, &keys).await) });
     }
 
     /// Fails all records that are not in a pending request, or only those of one topic.

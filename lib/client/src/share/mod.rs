@@ -33,7 +33,7 @@ use crate::retry::{self, RetryDecision};
 use crate::routing::Route;
 use crate::task_set::TaskSet;
 
-use session::{RequestResult, Session};
+use session::{RequestResult, Session, SharePartitionResult};
 
 /// Member epoch of a heartbeat that joins the group.
 const JOIN_EPOCH: i32 = 0;
@@ -41,9 +41,11 @@ const JOIN_EPOCH: i32 = 0;
 const LEAVE_EPOCH: i32 = -1;
 /// Interval between heartbeats until partitions are assigned, because the coordinator first creates the state of a new
 /// group.
-const UNTIL_ASSIGNED: Duration = Duration::from_millis(250);
+const MIN_HEARTBEAT_INTERVAL: Duration = Duration::from_millis(250);
+/// Longest interval between heartbeats, whatever the coordinator asks for.
+const MAX_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
 /// Time for reading records between a failed heartbeat and the next one.
-const AFTER_FAILURE: Duration = Duration::from_secs(3);
+const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
 /// Options of a share group member.
 #[derive(Clone, Debug)]
@@ -147,7 +149,7 @@ pub struct ShareConsumer {
     sessions: BTreeMap<NodeId, Session>,
     flights: TaskSet<RequestResult>,
     ready: VecDeque<ShareEvent>,
-    stale_at: Option<Instant>,
+    refresh_at: Option<Instant>,
     /// Start of the time without records. Set only after every leader has responded.
     quiet_since: Option<Instant>,
 }
@@ -168,7 +170,7 @@ impl ShareConsumer {
             sessions: BTreeMap::new(),
             flights: TaskSet::new(),
             ready: VecDeque::new(),
-            stale_at: None,
+            refresh_at: None,
             quiet_since: None,
         }
     }
@@ -181,10 +183,8 @@ impl ShareConsumer {
                 match self.heartbeat().await {
                     Ok(Some(partitions)) => return Ok(ShareEvent::Assigned(partitions)),
                     Ok(None) => {}
-                    Err(error)
-                        if self.options.follows && self.was_assigned && retry::is_temporary(&error) =>
-                    {
-                        self.heartbeat_at = Instant::now() + AFTER_FAILURE;
+                    Err(error) if self.keeps_trying_after(&error) => {
+                        self.heartbeat_at = Instant::now() + PAUSE_AFTER_FAILURE;
                         // The time limit for getting partitions starts again.
                         self.joined_at = Instant::now();
                         return Ok(ShareEvent::Delayed(error));
@@ -209,13 +209,20 @@ impl ShareConsumer {
                 () = tokio::time::sleep_until(wake_at) => {
                     self.refresh().await?;
                     // Without a leader, no response can report that there are no records.
-                    if !self.assigned.is_empty() && self.offline().count() == self.assigned.len() {
+                    let are_all_offline =
+                        !self.assigned.is_empty() && self.offline().count() == self.assigned.len();
+                    if are_all_offline {
                         let since = *self.quiet_since.get_or_insert_with(Instant::now);
                         return Ok(ShareEvent::Quiet(since.elapsed()));
                     }
                 }
             }
         }
+    }
+
+    /// Returns true if the member keeps trying after this error of a heartbeat.
+    fn keeps_trying_after(&self, error: &Error) -> bool {
+        self.options.follows && self.was_assigned && retry::is_temporary(error)
     }
 
     /// Returns the assigned partitions without a leader, which deliver no records.
@@ -299,13 +306,7 @@ impl ShareConsumer {
         let answer = self.send_heartbeat(self.epoch).await?;
         let now = Instant::now();
         if is_fenced(ErrorCode(answer.error_code)) {
-            // The records of this member are now available to others.
-            self.epoch = JOIN_EPOCH;
-            self.assigned.clear();
-            self.sessions.clear();
-            self.quiet_since = None;
-            self.flights = TaskSet::new();
-            self.ready.clear();
+            self.forget_membership();
             self.heartbeat_at = now + self.client.options().retry_backoff;
             return Ok(None);
         }
@@ -315,7 +316,7 @@ impl ShareConsumer {
         }
         self.epoch = answer.member_epoch;
         let interval = Duration::from_millis(u64::try_from(answer.heartbeat_interval_ms).unwrap_or(0));
-        let interval = interval.clamp(UNTIL_ASSIGNED, Duration::from_secs(15));
+        let interval = interval.clamp(MIN_HEARTBEAT_INTERVAL, MAX_HEARTBEAT_INTERVAL);
 
         let previous = self.assigned.clone();
         if let Some(assignment) = &answer.assignment {
@@ -325,12 +326,9 @@ impl ShareConsumer {
             self.was_assigned = true;
             self.heartbeat_at = now + interval;
         } else if self.joined_at.elapsed() < self.client.options().timeout {
-            self.heartbeat_at = now + UNTIL_ASSIGNED;
+            self.heartbeat_at = now + MIN_HEARTBEAT_INTERVAL;
         } else {
-            let what = format!("get partitions of share group \"{}\"", self.options.group);
-            let reason = "its coordinator assigned none".to_owned();
-            let source = Box::new(Error::Records { what: what.clone(), reason });
-            return Err(Error::TimedOut { what, after: self.client.options().timeout, source });
+            return Err(self.no_assignment_error());
         }
 
         if previous == self.assigned {
@@ -339,6 +337,24 @@ impl ShareConsumer {
         self.quiet_since = None;
         self.sessions.values_mut().for_each(Session::expect_more);
         Ok(Some(self.assigned.iter().cloned().collect()))
+    }
+
+    /// Drops the state of a fenced member, whose records are now available to others.
+    fn forget_membership(&mut self) {
+        self.epoch = JOIN_EPOCH;
+        self.assigned.clear();
+        self.sessions.clear();
+        self.quiet_since = None;
+        self.flights = TaskSet::new();
+        self.ready.clear();
+    }
+
+    /// Returns the error of a member that has got no partitions within the timeout of a call.
+    fn no_assignment_error(&self) -> Error {
+        let what = format!("get partitions of share group \"{}\"", self.options.group);
+        let reason = "its coordinator assigned none".to_owned();
+        let source = Box::new(Error::Records { what: what.clone(), reason });
+        Error::TimedOut { what, after: self.client.options().timeout, source }
     }
 
     /// Converts an assignment, which identifies topics by id.
@@ -378,7 +394,7 @@ impl ShareConsumer {
                     by_leader.entry(leader).or_default().insert(topic_partition.clone());
                 }
                 None => {
-                    self.stale_at.get_or_insert(now + self.client.options().retry_backoff);
+                    self.refresh_at.get_or_insert(now + self.client.options().retry_backoff);
                 }
             }
         }
@@ -403,15 +419,15 @@ impl ShareConsumer {
                 ));
             }
         }
-        self.stale_at.map_or(wake_at, |at| wake_at.min(at))
+        self.refresh_at.map_or(wake_at, |at| wake_at.min(at))
     }
 
     /// Updates the leaders of the partitions if they may have changed.
     async fn refresh(&mut self) -> Result<(), Error> {
-        if self.stale_at.is_none_or(|at| at > Instant::now()) {
+        if self.refresh_at.is_none_or(|at| at > Instant::now()) {
             return Ok(());
         }
-        self.stale_at = None;
+        self.refresh_at = None;
         let names: Vec<&str> = self.options.topics.iter().map(|name| &**name).collect();
         let wait = self.client.options().request_timeout;
         if let Err(error) = self.client.refresh(Topics::Named(&names), wait).await {
@@ -427,20 +443,7 @@ impl ShareConsumer {
         let Some(session) = self.sessions.get_mut(&leader) else { return Ok(()) };
         let answer = match outcome {
             Ok(answer) => answer,
-            Err(error) => {
-                let has_lasted = session.has_failed_for(self.client.options());
-                if retry::after(&error, 0) == RetryDecision::GiveUp || (has_lasted && !self.options.follows) {
-                    return Err(error);
-                }
-                tracing::debug!(%leader, %error, "retry the fetch later");
-                if has_lasted {
-                    *session = Session::default();
-                    self.ready.push_back(ShareEvent::Delayed(error));
-                }
-                session.fail(self.client.options());
-                self.stale_at = Some(Instant::now());
-                return Ok(());
-            }
+            Err(error) => return self.handle_failed_fetch(leader, error),
         };
 
         for broker in answer.endpoints {
@@ -450,37 +453,65 @@ impl ShareConsumer {
         session.succeed(has_records, self.client.options());
 
         for partition in answer.partitions {
-            let topic_partition = partition.topic_partition.clone();
-            if let Some((leader, epoch)) = partition.current_leader {
-                self.client.view().learn_leader(
-                    &topic_partition.topic,
-                    topic_partition.partition,
-                    leader,
-                    epoch,
-                );
-            }
-            if let Some(error) = partition.lost {
-                self.ready.push_back(ShareEvent::Lost(error));
-            }
-
-            if let Some(error) = partition.error {
-                if retry::after(&error, 0) == RetryDecision::GiveUp {
-                    return Err(error);
-                }
-                session.forget(&topic_partition);
-                self.stale_at = Some(Instant::now() + self.client.options().retry_backoff);
-            } else if !partition.acquired.is_empty() {
-                let ranges: Vec<_> =
-                    partition.acquired.iter().map(|range| (range.first, range.last)).collect();
-                let limit = self.options.batch_max_bytes;
-                let batches = decode_ranges(&topic_partition, &partition.records, &ranges, limit)?;
-                let chunk = ShareChunk { topic_partition, batches, acquired: partition.acquired, leader };
-                self.ready.push_back(ShareEvent::Records(chunk));
-            }
+            self.handle_partition(leader, partition)?;
         }
 
         let is_quiet = self.sessions.values().all(Session::is_quiet);
         self.quiet_since = is_quiet.then(|| self.quiet_since.unwrap_or_else(Instant::now));
+        Ok(())
+    }
+
+    /// Starts a new session with a leader after a failed fetch. Fails after a permanent error, or after lasting temporary
+    /// ones unless the member follows the topics.
+    fn handle_failed_fetch(&mut self, leader: NodeId, error: Error) -> Result<(), Error> {
+        let Some(session) = self.sessions.get_mut(&leader) else { return Ok(()) };
+        let is_permanent = retry::after(&error, 0) == RetryDecision::GiveUp;
+        let has_timed_out = session.has_failed_for(self.client.options());
+        if is_permanent || (has_timed_out && !self.options.follows) {
+            return Err(error);
+        }
+
+        tracing::debug!(%leader, %error, "retry the fetch later");
+        if has_timed_out {
+            // The timeout starts again, so that the delay is reported once per timeout.
+            *session = Session::default();
+            self.ready.push_back(ShareEvent::Delayed(error));
+        }
+        session.fail(self.client.options());
+        self.refresh_at = Some(Instant::now());
+        Ok(())
+    }
+
+    /// Queues the events for one partition of a response, and learns its new leader. Fails after a permanent error.
+    fn handle_partition(&mut self, leader: NodeId, partition: SharePartitionResult) -> Result<(), Error> {
+        let topic_partition = partition.topic_partition;
+        if let Some((new_leader, epoch)) = partition.current_leader {
+            self.client.view().learn_leader(
+                &topic_partition.topic,
+                topic_partition.partition,
+                new_leader,
+                epoch,
+            );
+        }
+        if let Some(error) = partition.lost {
+            self.ready.push_back(ShareEvent::Lost(error));
+        }
+
+        if let Some(error) = partition.error {
+            if retry::after(&error, 0) == RetryDecision::GiveUp {
+                return Err(error);
+            }
+            if let Some(session) = self.sessions.get_mut(&leader) {
+                session.forget(&topic_partition);
+            }
+            self.refresh_at = Some(Instant::now() + self.client.options().retry_backoff);
+        } else if !partition.acquired.is_empty() {
+            let ranges: Vec<_> = partition.acquired.iter().map(|range| (range.first, range.last)).collect();
+            let limit = self.options.batch_max_bytes;
+            let batches = decode_ranges(&topic_partition, &partition.records, &ranges, limit)?;
+            let chunk = ShareChunk { topic_partition, batches, acquired: partition.acquired, leader };
+            self.ready.push_back(ShareEvent::Records(chunk));
+        }
         Ok(())
     }
 }

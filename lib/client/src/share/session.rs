@@ -48,14 +48,25 @@ pub(super) struct Session {
     /// 0 until the leader has responded.
     epoch: i32,
     /// Partitions that are part of the session on the leader.
-    known: BTreeMap<TopicPartition, TopicId>,
-    dealt: BTreeMap<TopicPartition, Vec<AcknowledgedRange>>,
+    partitions: BTreeMap<TopicPartition, TopicId>,
+    unsent_acknowledgements: BTreeMap<TopicPartition, Vec<AcknowledgedRange>>,
     is_fetching: bool,
     is_quiet: bool,
     asked_at: Option<Instant>,
     retry_at: Option<Instant>,
     failing_since: Option<Instant>,
     attempt: u32,
+}
+
+/// Changes of a session since its last fetch. A request contains only these.
+#[derive(Default)]
+struct SessionChanges {
+    /// Partitions that enter the session or have acknowledgements.
+    listed: BTreeMap<TopicId, Vec<FetchPartition>>,
+    /// Partitions that leave the session.
+    removed: BTreeMap<TopicId, Vec<i32>>,
+    /// Names of all topics that the response may contain.
+    names: BTreeMap<TopicId, Arc<str>>,
 }
 
 /// Fetch request with the names of its topics.
@@ -101,7 +112,11 @@ impl Session {
         last: Offset,
         what: AcknowledgeType,
     ) {
-        self.dealt.entry(partition.clone()).or_default().push(AcknowledgedRange { first, last, what });
+        self.unsent_acknowledgements.entry(partition.clone()).or_default().push(AcknowledgedRange {
+            first,
+            last,
+            what,
+        });
     }
 
     /// Returns the end of the pause before the next fetch, or `None` if there is no pause.
@@ -121,7 +136,7 @@ impl Session {
 
     /// Removes a partition that the leader no longer leads. It is added again if the leader returns.
     pub fn forget(&mut self, partition: &TopicPartition) {
-        self.known.remove(partition);
+        self.partitions.remove(partition);
     }
 
     /// Returns true if the session has been failing for the timeout of a call.
@@ -162,39 +177,17 @@ impl Session {
         options: &ShareOptions,
         member_id: &StrBytes,
     ) -> Option<SentFetch> {
-        let is_idle = wanted.is_empty() && self.known.is_empty() && self.dealt.is_empty();
+        let is_idle =
+            wanted.is_empty() && self.partitions.is_empty() && self.unsent_acknowledgements.is_empty();
         if self.is_fetching || is_idle {
             return None;
         }
         if self.epoch == 0 {
             // A leader without a session accepts no acknowledgements.
-            self.dealt.clear();
+            self.unsent_acknowledgements.clear();
         }
 
-        // The request lists only changes: acknowledgements, and partitions that leave or enter the session.
-        let mut acknowledgements = std::mem::take(&mut self.dealt);
-        let mut topics: BTreeMap<TopicId, Vec<FetchPartition>> = BTreeMap::new();
-        let mut names = BTreeMap::new();
-        let mut gone: BTreeMap<TopicId, Vec<i32>> = BTreeMap::new();
-        for (topic_partition, id) in &self.known {
-            names.insert(*id, Arc::clone(&topic_partition.topic));
-            if !wanted.contains(topic_partition) {
-                gone.entry(*id).or_default().push(topic_partition.partition.0);
-            }
-            if let Some(ranges) = acknowledgements.remove(topic_partition) {
-                topics.entry(*id).or_default().push(partition(topic_partition, &ranges));
-            }
-        }
-
-        self.known.retain(|topic_partition, _| wanted.contains(topic_partition));
-        for topic_partition in wanted {
-            let Some(id) = ids.get(&topic_partition.topic) else { continue };
-            let is_new = self.known.insert(topic_partition.clone(), *id).is_none();
-            if is_new {
-                names.insert(*id, Arc::clone(&topic_partition.topic));
-                topics.entry(*id).or_default().push(partition(topic_partition, &[]));
-            }
-        }
+        let changes = self.take_changes(wanted, ids);
         self.is_fetching = true;
         self.asked_at = Some(Instant::now());
 
@@ -214,9 +207,39 @@ impl Session {
             .with_max_bytes(options.max_bytes)
             .with_max_records(options.max_records)
             .with_batch_size(options.max_records)
-            .with_topics(topics.into_iter().map(topic).collect())
-            .with_forgotten_topics_data(gone.into_iter().map(forgotten).collect());
-        Some(SentFetch { request, names })
+            .with_topics(changes.listed.into_iter().map(topic).collect())
+            .with_forgotten_topics_data(changes.removed.into_iter().map(forgotten).collect());
+        Some(SentFetch { request, names: changes.names })
+    }
+
+    /// Changes the partitions of the session to `wanted`, and takes the stored acknowledgements.
+    fn take_changes(
+        &mut self,
+        wanted: &BTreeSet<TopicPartition>,
+        ids: &BTreeMap<Arc<str>, TopicId>,
+    ) -> SessionChanges {
+        let mut changes = SessionChanges::default();
+        let mut acknowledgements = std::mem::take(&mut self.unsent_acknowledgements);
+        for (topic_partition, id) in &self.partitions {
+            changes.names.insert(*id, Arc::clone(&topic_partition.topic));
+            if !wanted.contains(topic_partition) {
+                changes.removed.entry(*id).or_default().push(topic_partition.partition.0);
+            }
+            if let Some(ranges) = acknowledgements.remove(topic_partition) {
+                changes.listed.entry(*id).or_default().push(partition(topic_partition, &ranges));
+            }
+        }
+
+        self.partitions.retain(|topic_partition, _| wanted.contains(topic_partition));
+        for topic_partition in wanted {
+            let Some(id) = ids.get(&topic_partition.topic) else { continue };
+            let is_new = self.partitions.insert(topic_partition.clone(), *id).is_none();
+            if is_new {
+                changes.names.insert(*id, Arc::clone(&topic_partition.topic));
+                changes.listed.entry(*id).or_default().push(partition(topic_partition, &[]));
+            }
+        }
+        changes
     }
 
     /// Sends the remaining acknowledgements and releases all other records.
@@ -233,8 +256,8 @@ impl Session {
         }
 
         let mut topics: BTreeMap<TopicId, Vec<AcknowledgePartition>> = BTreeMap::new();
-        for (topic_partition, ranges) in &self.dealt {
-            let Some(id) = self.known.get(topic_partition) else { continue };
+        for (topic_partition, ranges) in &self.unsent_acknowledgements {
+            let Some(id) = self.partitions.get(topic_partition) else { continue };
             let batch = |range: &AcknowledgedRange| {
                 FinalBatch::default()
                     .with_first_offset(range.first.0)
@@ -264,24 +287,27 @@ impl Session {
             .response;
 
         let what = format!("acknowledge records of share group \"{}\"", options.group);
-        let of_partitions = answer.responses.iter().flat_map(|topic| &topic.partitions);
-        let codes = of_partitions.map(|partition| (partition.error_code, &partition.error_message));
-        let mut all_codes = std::iter::once((answer.error_code, &answer.error_message)).chain(codes);
-        let failed = all_codes.find(|(code, _)| *code != 0);
-        failed.map_or(Ok(()), |(code, message)| Err(refusal(&what, code, message.as_ref())))
+        if answer.error_code != 0 {
+            return Err(refusal(&what, answer.error_code, answer.error_message.as_ref()));
+        }
+        let mut partitions = answer.responses.iter().flat_map(|topic| &topic.partitions);
+        match partitions.find(|partition| partition.error_code != 0) {
+            Some(failed) => Err(refusal(&what, failed.error_code, failed.error_message.as_ref())),
+            None => Ok(()),
+        }
     }
 }
 
-fn partition(topic_partition: &TopicPartition, dealt: &[AcknowledgedRange]) -> FetchPartition {
-    let batch = |dealt: &AcknowledgedRange| {
+fn partition(topic_partition: &TopicPartition, ranges: &[AcknowledgedRange]) -> FetchPartition {
+    let batch = |range: &AcknowledgedRange| {
         AcknowledgementBatch::default()
-            .with_first_offset(dealt.first.0)
-            .with_last_offset(dealt.last.0)
-            .with_acknowledge_types(vec![dealt.what as i8])
+            .with_first_offset(range.first.0)
+            .with_last_offset(range.last.0)
+            .with_acknowledge_types(vec![range.what as i8])
     };
     FetchPartition::default()
         .with_partition_index(topic_partition.partition.0)
-        .with_acknowledgement_batches(dealt.iter().map(batch).collect())
+        .with_acknowledgement_batches(ranges.iter().map(batch).collect())
 }
 
 fn refusal(what: &str, code: i16, message: Option<&StrBytes>) -> Error {

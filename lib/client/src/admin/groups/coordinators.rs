@@ -107,18 +107,16 @@ impl Client {
             }
         }
 
-        let chunks = by_coordinator.into_iter().flat_map(|(node, groups)| {
-            let chunks: Vec<Vec<String>> =
-                groups.chunks(GROUPS_PER_REQUEST).map(<[String]>::to_vec).collect();
-            chunks.into_iter().map(move |groups| (node, groups))
-        });
         let mut asked = TaskSet::new();
-        for (node, groups) in chunks {
-            if asked.len() >= REQUESTS_AT_ONCE {
-                record_response(&mut outcomes, asked.join_next().await);
+        for (node, groups) in by_coordinator {
+            for batch in groups.chunks(GROUPS_PER_REQUEST) {
+                if asked.len() >= REQUESTS_AT_ONCE {
+                    record_response(&mut outcomes, asked.join_next().await);
+                }
+                let batch = batch.to_vec();
+                let answer = ask(self.clone(), node, batch.clone());
+                asked.spawn(async move { (batch, answer.await) });
             }
-            let answer = ask(self.clone(), node, groups.clone());
-            asked.spawn(async move { (groups, answer.await) });
         }
 
         while let Some(answered) = asked.join_next().await {

@@ -18,6 +18,7 @@ use super::{
 use crate::Client;
 use crate::admin::Listing;
 use crate::admin::OffsetSpec;
+use crate::cluster_view::ClusterView;
 use crate::error::Error;
 use crate::metadata_request::Topics;
 use crate::topic_partition::TopicPartition;
@@ -65,6 +66,12 @@ pub enum Bounds {
 
 /// Consumed partitions with their committed offsets.
 pub type ConsumedPartitions = BTreeMap<TopicPartition, Option<CommittedOffset>>;
+
+/// Bounds of logs besides the high watermarks.
+struct OtherBounds {
+    log_starts: BTreeMap<TopicPartition, Option<Offset>>,
+    last_stable_offsets: BTreeMap<TopicPartition, Option<Offset>>,
+}
 
 impl Client {
     /// Returns the committed offsets of groups with known types. Empty for a group that does not exist.
@@ -161,41 +168,23 @@ impl Client {
     ) -> Result<PerGroup<ConsumedPartitions>, Error> {
         let only: Option<BTreeSet<&str>> = only.map(|only| only.iter().copied().collect());
         let is_wanted = |topic: &str| only.as_ref().is_none_or(|only| only.contains(topic));
+
         let mut consumed = PerGroup::new();
-        let mut topics_by_group: BTreeMap<String, BTreeSet<Arc<str>>> = BTreeMap::new();
+        let mut topics_by_group = BTreeMap::new();
         for (id, offsets) in offsets {
-            let offsets = match offsets {
-                Ok(offsets) => offsets,
-                Err(error) => {
-                    consumed.insert(id, Err(error));
-                    continue;
-                }
-            };
             let subscription = groups.get(&id);
-
-            let committed =
-                offsets.into_iter().map(|(topic_partition, committed)| (topic_partition, Some(committed)));
-            let mut found: ConsumedPartitions = committed.collect();
-            for topic_partition in subscription.into_iter().flat_map(|group| &group.assigned) {
-                found.entry(topic_partition.clone()).or_default();
+            let mut partitions = offsets.map(|offsets| committed_or_assigned(offsets, subscription));
+            if let Ok(partitions) = &mut partitions {
+                partitions.retain(|topic_partition, _| is_wanted(&topic_partition.topic));
+                let mut topics = consumed_topics(partitions, subscription);
+                topics.retain(|topic| is_wanted(topic));
+                topics_by_group.insert(id.clone(), topics);
             }
-            found.retain(|topic_partition, _| is_wanted(&topic_partition.topic));
-
-            let subscribed = subscription.into_iter().flat_map(|group| group.topics.iter().cloned());
-            let names =
-                found.keys().map(|topic_partition| Arc::clone(&topic_partition.topic)).chain(subscribed);
-            topics_by_group.insert(id.clone(), names.filter(|topic| is_wanted(topic)).collect());
-            consumed.insert(id, Ok(found));
+            consumed.insert(id, partitions);
         }
 
         let names: BTreeSet<&str> = topics_by_group.values().flatten().map(|topic| &**topic).collect();
-        // A short command has only just read the topics that it knows.
-        let is_metadata_current =
-            |name: &&str| self.options().needs.brokers && self.view().topic(name).is_some();
-        if !names.iter().all(is_metadata_current) {
-            let names: Vec<&str> = names.into_iter().collect();
-            self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
-        }
+        self.refresh_unless_current(names).await?;
 
         // No offset is hidden in a topic whose metadata is known.
         let is_known = |topic: &&str| self.view().topic(topic).is_some();
@@ -205,18 +194,24 @@ impl Client {
             self.note_hidden_offsets(&consumed).await;
         }
 
-        // The other partitions of these topics count as consumed, without a committed offset.
         let view = self.view();
-        for (id, found) in &mut consumed {
-            let Ok(found) = found else { continue };
-            for name in topics_by_group.get(id).into_iter().flatten() {
-                let partitions = view.topic(name).into_iter().flat_map(|topic| &topic.partitions);
-                for partition in partitions {
-                    found.entry(TopicPartition::new(Arc::clone(name), partition.id)).or_default();
-                }
+        for (id, topics) in &topics_by_group {
+            if let Some(Ok(partitions)) = consumed.get_mut(id) {
+                add_remaining_partitions(partitions, topics, &view);
             }
         }
         Ok(consumed)
+    }
+
+    /// Updates the metadata of topics, unless a short command knows all of them: it has only just read them.
+    async fn refresh_unless_current(&self, names: BTreeSet<&str>) -> Result<(), Error> {
+        let is_short_command = self.options().needs.brokers;
+        let is_current = |name: &&str| is_short_command && self.view().topic(name).is_some();
+        if !names.iter().all(is_current) {
+            let names: Vec<&str> = names.into_iter().collect();
+            self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
+        }
+        Ok(())
     }
 
     /// Returns the positions of groups: their committed offsets with the high watermarks and the `wanted` bounds of the
@@ -232,32 +227,24 @@ impl Client {
 
         // Most groups have read to the end and need no other bounds. A client that polls waits for the high watermarks
         // and saves requests. A short command requests everything at once and saves a round trip.
-        let is_at_once = wanted == Bounds::All || self.options().needs.brokers;
+        let is_short_command = self.options().needs.brokers;
+        let asks_at_once = wanted == Bounds::All || is_short_command;
         let none = BTreeSet::new();
-        let (ends, mut other_bounds) = tokio::join!(
+        let (high_watermarks, early_bounds) = tokio::join!(
             biased;
             self.bounds(&partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted),
-            self.other_bounds(if is_at_once { &partitions } else { &none }, wanted)
+            self.other_bounds(if asks_at_once { &partitions } else { &none }, wanted)
         );
-        let mut logs: BTreeMap<TopicPartition, LogRange> = ends
+        let mut logs: BTreeMap<TopicPartition, LogRange> = high_watermarks
             .into_iter()
             .map(|(partition, end)| (partition, LogRange { end, ..LogRange::default() }))
             .collect();
 
-        let needs_more = |(partition, committed): (&TopicPartition, &Option<CommittedOffset>)| {
-            let log = logs.get(partition).copied().unwrap_or_default();
-            let committed = committed.as_ref().map(|committed| committed.offset);
-            (wanted == Bounds::All || log.needs_start(committed)).then(|| partition.clone())
-        };
-        let incomplete: BTreeSet<TopicPartition> =
-            consumed.values().flatten().filter_map(needs_more).collect();
-        if !is_at_once {
-            other_bounds = self.other_bounds(&incomplete, wanted).await;
-        }
-        let [starts, stable_ends] = other_bounds;
+        let incomplete = needing_other_bounds(&consumed, &logs, wanted);
+        let bounds = if asks_at_once { early_bounds } else { self.other_bounds(&incomplete, wanted).await };
         for partition in incomplete {
-            let start = starts.get(&partition).copied().flatten();
-            let stable_end = stable_ends.get(&partition).copied().flatten();
+            let start = bounds.log_starts.get(&partition).copied().flatten();
+            let stable_end = bounds.last_stable_offsets.get(&partition).copied().flatten();
             let log = logs.entry(partition).or_default();
             log.start = start;
             log.stable_end = stable_end;
@@ -279,18 +266,14 @@ impl Client {
     }
 
     /// Returns the log start offsets, and the last stable offsets if they are wanted.
-    async fn other_bounds(
-        &self,
-        partitions: &BTreeSet<TopicPartition>,
-        wanted: Bounds,
-    ) -> [BTreeMap<TopicPartition, Option<Offset>>; 2] {
+    async fn other_bounds(&self, partitions: &BTreeSet<TopicPartition>, wanted: Bounds) -> OtherBounds {
         let none = BTreeSet::new();
         let with_stable_end = if wanted == Bounds::OfLag { &none } else { partitions };
-        tokio::join!(
+        let (log_starts, last_stable_offsets) = tokio::join!(
             self.bounds(partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted),
             self.bounds(with_stable_end, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
-        )
-        .into()
+        );
+        OtherBounds { log_starts, last_stable_offsets }
     }
 
     /// Returns one end of each log; `None` if the partition has no leader.
@@ -311,4 +294,59 @@ impl Client {
             .map(|(partition, found)| (partition, found.ok().and_then(|found| found.offset)))
             .collect()
     }
+}
+
+/// Returns the partitions that have a committed offset or are assigned to a member.
+fn committed_or_assigned(offsets: Offsets, subscription: Option<&Subscription>) -> ConsumedPartitions {
+    let mut partitions: ConsumedPartitions =
+        offsets.into_iter().map(|(topic_partition, committed)| (topic_partition, Some(committed))).collect();
+    if let Some(subscription) = subscription {
+        for topic_partition in &subscription.assigned {
+            partitions.entry(topic_partition.clone()).or_default();
+        }
+    }
+    partitions
+}
+
+/// Returns the topics of these partitions, and those that members subscribe to.
+fn consumed_topics(
+    partitions: &ConsumedPartitions,
+    subscription: Option<&Subscription>,
+) -> BTreeSet<Arc<str>> {
+    let mut topics: BTreeSet<_> = partitions.keys().map(|partition| Arc::clone(&partition.topic)).collect();
+    if let Some(subscription) = subscription {
+        topics.extend(subscription.topics.iter().cloned());
+    }
+    topics
+}
+
+/// Adds the partitions of `topics` that are still missing, without a committed offset.
+fn add_remaining_partitions(
+    consumed: &mut ConsumedPartitions,
+    topics: &BTreeSet<Arc<str>>,
+    view: &ClusterView,
+) {
+    for name in topics {
+        let Some(topic) = view.topic(name) else { continue };
+        for partition in &topic.partitions {
+            consumed.entry(TopicPartition::new(Arc::clone(name), partition.id)).or_default();
+        }
+    }
+}
+
+/// Returns the partitions for which the high watermark in `logs` is not enough for some group.
+fn needing_other_bounds(
+    consumed: &BTreeMap<String, ConsumedPartitions>,
+    logs: &BTreeMap<TopicPartition, LogRange>,
+    wanted: Bounds,
+) -> BTreeSet<TopicPartition> {
+    let mut partitions = BTreeSet::new();
+    for (partition, committed) in consumed.values().flatten() {
+        let log = logs.get(partition).copied().unwrap_or_default();
+        let committed = committed.as_ref().map(|committed| committed.offset);
+        if wanted == Bounds::All || log.needs_start(committed) {
+            partitions.insert(partition.clone());
+        }
+    }
+    partitions
 }

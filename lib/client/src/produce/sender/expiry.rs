@@ -21,59 +21,81 @@ impl Sender {
 
     /// Fails expired records that are not in a pending request. In a transaction, this fails the producer permanently.
     pub(super) fn expire(&mut self, now: Instant) {
-        let limit = self.options.delivery_timeout;
-        let mut last_error = None;
-        for (key, queue) in &mut self.partitions {
-            if queue.expires_at(limit).is_none_or(|at| at > now) {
-                continue;
-            }
+        let queued_error = self.expire_queued(now);
+        let unassigned_error = self.expire_unassigned(now);
 
-            let what = format!("write to {key}");
-            let reach = format!("reach the leader of {key}");
-            let has_leader = self.client.view().leader(&key.topic, key.partition).is_some();
-            let failure = queue.head().and_then(|head| head.failure.clone());
-            let source = || match &failure {
-                Some(error) if has_leader => {
-                    let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
-                    // The new error names the code again.
-                    let reason = error.to_string().replace(&format!(" ({})", code.name()), "");
-                    Error::broker(reach.clone(), code, Some(&reason))
-                }
-                None if has_leader => Error::broker(reach.clone(), ErrorCode::REQUEST_TIMED_OUT, None),
-                _ => Error::broker(reach.clone(), ErrorCode::LEADER_NOT_AVAILABLE, None),
-            };
-            let timed_out =
-                || Error::TimedOut { what: what.clone(), after: limit, source: Box::new(source()) };
-
-            let not_sent = Arc::new(Error::NotSent(Box::new(timed_out())));
-            if queue.head().is_some() {
-                let error =
-                    if queue.may_be_written() { Arc::new(timed_out()) } else { Arc::clone(&not_sent) };
-                queue.fail(&error);
-                last_error = Some(error);
-            }
-            queue.fail_expired(limit, now, &not_sent);
-            last_error.get_or_insert(not_sent);
-        }
-
-        // These records still wait for the metadata of their topic.
-        for (name, topic) in &mut self.topics {
-            let is_expired = |pending: &PendingRecord| pending.since + limit <= now;
-            let count = topic.unassigned.iter().take_while(|pending| is_expired(pending)).count();
-            for pending in topic.unassigned.drain(..count) {
-                let what = format!("find the leaders of topic \"{name}\"");
-                let source = Box::new(Error::broker(what.clone(), ErrorCode::REQUEST_TIMED_OUT, None));
-                let error = Error::NotSent(Box::new(Error::TimedOut { what, after: limit, source }));
-                let error = last_error.insert(Arc::new(error));
-                pending.ticket.send(Err(Arc::clone(error)));
-            }
-        }
-
-        if self.scope.is_some()
-            && let Some(error) = last_error
+        if self.transaction.is_some()
+            && let Some(error) = unassigned_error.or(queued_error)
         {
             // Lost records cannot be replaced, so the transaction can only be aborted.
             self.fail_permanently(&error);
         }
     }
+
+    /// Fails the expired records in the queues of partitions. Returns one of their errors, that of a batch if there is one.
+    fn expire_queued(&mut self, now: Instant) -> Option<Arc<Error>> {
+        let limit = self.options.delivery_timeout;
+        let mut reported = None;
+        for (key, queue) in &mut self.partitions {
+            if queue.expires_at(limit).is_none_or(|at| at > now) {
+                continue;
+            }
+
+            let has_leader = self.client.view().leader(&key.topic, key.partition).is_some();
+            let last_failure = queue.head().and_then(|head| head.failure.clone());
+            let timed_out = || {
+                let what = format!("reach the leader of {key}");
+                let cause = if has_leader {
+                    timeout_cause(what, last_failure.as_deref())
+                } else {
+                    Error::broker(what, ErrorCode::LEADER_NOT_AVAILABLE, None)
+                };
+                Error::TimedOut { what: format!("write to {key}"), after: limit, source: Box::new(cause) }
+            };
+            let not_sent = Arc::new(Error::NotSent(Box::new(timed_out())));
+
+            let has_batch = queue.head().is_some();
+            if has_batch {
+                let error =
+                    if queue.may_be_written() { Arc::new(timed_out()) } else { Arc::clone(&not_sent) };
+                queue.fail(&error);
+                reported = Some(error);
+            }
+            // Records that are in no batch yet have never been sent.
+            queue.fail_expired(limit, now, &not_sent);
+            reported.get_or_insert(not_sent);
+        }
+        reported
+    }
+
+    /// Fails the expired records that still wait for the metadata of their topic. Returns the last of their errors.
+    fn expire_unassigned(&mut self, now: Instant) -> Option<Arc<Error>> {
+        let limit = self.options.delivery_timeout;
+        let is_expired = |pending: &PendingRecord| pending.since + limit <= now;
+
+        let mut last_error = None;
+        for (name, topic) in &mut self.topics {
+            let count = topic.unassigned.iter().take_while(|pending| is_expired(pending)).count();
+            for pending in topic.unassigned.drain(..count) {
+                let what = format!("find the leaders of topic \"{name}\"");
+                let source = Box::new(Error::broker(what.clone(), ErrorCode::REQUEST_TIMED_OUT, None));
+                let error =
+                    Arc::new(Error::NotSent(Box::new(Error::TimedOut { what, after: limit, source })));
+                pending.ticket.send(Err(Arc::clone(&error)));
+                last_error = Some(error);
+            }
+        }
+        last_error
+    }
+}
+
+/// Returns the cause of a delivery timeout in a partition that has a leader.
+fn timeout_cause(what: String, last_failure: Option<&Error>) -> Error {
+    let Some(failure) = last_failure else {
+        return Error::broker(what, ErrorCode::REQUEST_TIMED_OUT, None);
+    };
+    let code = failure.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
+    // The new error names the code again.
+    let reason = failure.to_string().replace(&format!(" ({})", code.name()), "");
+    Error::broker(what, code, Some(&reason))
 }

@@ -32,40 +32,21 @@ impl Sender {
         now: Instant,
     ) {
         let mut ready = VecDeque::from(keys);
-        while self.in_flight.get(&connection).copied().unwrap_or(0) < self.options.in_flight_max {
+        while self.pending_requests(connection) < self.options.in_flight_max {
             self.requests += 1;
             let batches = self.fill_request(&mut ready);
             if batches.is_empty() {
                 return;
             }
 
-            // The request may last until the delivery timeout has passed for the first batch of each partition.
-            let mut until = now + FLIGHT_MIN;
+            // A partition with more records also takes part in the next request.
             for (key, _) in &batches {
-                let queue = &self.partitions[key];
-                until =
-                    queue.head().map_or(until, |head| until.max(head.since + self.options.delivery_timeout));
-                // A partition with more records also takes part in the next request.
-                if queue.ready_at(Duration::ZERO, self.options.batch_max_bytes, now).is_some() {
+                if self.partitions[key].ready_at(Duration::ZERO, self.options.batch_max_bytes, now).is_some()
+                {
                     ready.push_back(key.clone());
                 }
             }
-            let pending = self.in_flight.entry(connection).or_default();
-            *pending += 1;
-            // The broker answers the earlier requests first, and a slow connection is no reason to give up.
-            until += self.options.delivery_timeout * (*pending as u32 - 1);
-
-            let client = self.client.clone();
-            let acks = self.options.acks;
-            let scope = self.scope.clone();
-            let request = self.requests;
-            self.flights.spawn(async move {
-                let keys = batches.iter().map(|(key, _)| key.clone()).collect();
-                let transactional_id = scope.as_ref().map(|scope| &*scope.id);
-                let attempt = ProduceAttempt { batches: &batches, acks, transactional_id, until };
-                let outcome = produce(&client, connection, &attempt).await;
-                RequestResult::Produced { connection, request, keys, outcome }
-            });
+            self.spawn_request(connection, batches, now);
         }
 
         // The remaining partitions are ready, but the connection has no room for another request.
@@ -76,16 +57,62 @@ impl Sender {
         }
     }
 
+    /// Returns the number of requests on a connection that wait for their response.
+    fn pending_requests(&self, connection: LeaderConnection) -> usize {
+        self.in_flight.get(&connection).copied().unwrap_or(0)
+    }
+
+    /// Returns the time until which the next request on a connection may last.
+    fn request_deadline(
+        &self,
+        connection: LeaderConnection,
+        batches: &[(TopicPartition, Bytes)],
+        now: Instant,
+    ) -> Instant {
+        // The request may last until the delivery timeout has passed for the first batch of each partition.
+        let mut deadline = now + FLIGHT_MIN;
+        for (key, _) in batches {
+            if let Some(head) = self.partitions[key].head() {
+                deadline = deadline.max(head.since + self.options.delivery_timeout);
+            }
+        }
+        // The broker answers the earlier requests first, and a slow connection is no reason to give up.
+        deadline + self.options.delivery_timeout * self.pending_requests(connection) as u32
+    }
+
+    /// Sends the latest request in the background, and counts it as pending.
+    fn spawn_request(
+        &mut self,
+        connection: LeaderConnection,
+        batches: Vec<(TopicPartition, Bytes)>,
+        now: Instant,
+    ) {
+        let until = self.request_deadline(connection, &batches, now);
+        *self.in_flight.entry(connection).or_default() += 1;
+
+        let client = self.client.clone();
+        let acks = self.options.acks;
+        let transaction = self.transaction.clone();
+        let request = self.requests;
+        self.flights.spawn(async move {
+            let keys = batches.iter().map(|(key, _)| key.clone()).collect();
+            let transactional_id = transaction.as_ref().map(|transaction| &*transaction.id);
+            let attempt = ProduceAttempt { batches: &batches, acks, transactional_id, until };
+            let outcome = produce(&client, connection, &attempt).await;
+            RequestResult::Produced { connection, request, keys, outcome }
+        });
+    }
+
     /// Takes the batches for one request from the first partitions. Fails records that fit into no request.
     fn fill_request(&mut self, ready: &mut VecDeque<TopicPartition>) -> Vec<(TopicPartition, Bytes)> {
         let wall_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis());
         let limit = self.client.options().request_max_bytes;
-        let id_bytes =
-            self.client.options().client_id.len() + self.scope.as_ref().map_or(0, |scope| scope.id.len());
+        let id_bytes = self.client.options().client_id.len()
+            + self.transaction.as_ref().map_or(0, |transaction| transaction.id.len());
         let header_bytes = FIELD_BYTES + id_bytes;
 
         let mut batches = Vec::new();
-        let mut bytes = header_bytes;
+        let mut request_bytes = header_bytes;
         while let Some(key) = ready.pop_front() {
             let partition_overhead = FIELD_BYTES + key.topic.len();
             let rules = BatchRules {
@@ -94,11 +121,12 @@ impl Sender {
                 fitting_bytes: limit.unwrap_or(usize::MAX).saturating_sub(header_bytes + partition_overhead),
                 identity: self.identity,
                 wall_ms: i64::try_from(wall_ms).unwrap_or(i64::MAX),
-                is_transactional: self.scope.is_some(),
+                is_transactional: self.transaction.is_some(),
             };
+            let lacks_producer_id = self.lacks_producer_id();
             let Some(queue) = self.partitions.get_mut(&key) else { continue };
-            let waits_for_id = self.options.idempotent && self.identity.is_none() && queue.head().is_none();
-            if waits_for_id {
+            // Only a new batch needs the producer id.
+            if lacks_producer_id && queue.head().is_none() {
                 continue;
             }
             let Some(size) = queue.prepare(&rules) else { continue };
@@ -106,32 +134,36 @@ impl Sender {
             if size > rules.fitting_bytes {
                 // The oversized batch fails only after the earlier ones of its partition have their results.
                 if !queue.is_in_flight() {
-                    let reason = format!(
-                        "a record of {size} bytes does not fit into max.request.size={}",
-                        limit.unwrap_or(0)
-                    );
-                    let error = Arc::new(Error::broker(
-                        format!("write to {key}"),
-                        ErrorCode::MESSAGE_TOO_LARGE,
-                        Some(&reason),
-                    ));
-                    queue.fail(&error);
-                    if self.scope.is_some() {
-                        self.fail_permanently(&error);
-                    }
+                    self.fail_oversized(&key, size);
                     // The next records of the partition may fit.
                     ready.push_front(key);
                 }
                 continue;
             }
 
-            bytes += partition_overhead + size;
-            if bytes > limit.unwrap_or(REQUEST_BYTES) && !batches.is_empty() {
+            request_bytes += partition_overhead + size;
+            let is_full = request_bytes > limit.unwrap_or(REQUEST_BYTES);
+            // The first batch is sent even if it fills the request on its own.
+            if is_full && !batches.is_empty() {
                 ready.push_front(key);
                 break;
             }
             batches.push((key, queue.take(self.requests)));
         }
         batches
+    }
+
+    /// Fails the first batch of a partition, whose only record does not fit into any request.
+    fn fail_oversized(&mut self, key: &TopicPartition, size: usize) {
+        let limit = self.client.options().request_max_bytes.unwrap_or(0);
+        let reason = format!("a record of {size} bytes does not fit into max.request.size={limit}");
+        let error =
+            Arc::new(Error::broker(format!("write to {key}"), ErrorCode::MESSAGE_TOO_LARGE, Some(&reason)));
+        if let Some(queue) = self.partitions.get_mut(key) {
+            queue.fail(&error);
+        }
+        if self.transaction.is_some() {
+            self.fail_permanently(&error);
+        }
     }
 }

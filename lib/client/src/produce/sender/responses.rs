@@ -41,7 +41,7 @@ impl Sender {
                 self.refused(key, &failed);
             }
         }
-        if let Some(error) = self.broken.clone() {
+        if let Some(error) = self.fatal_error.clone() {
             self.fail_all(&error, None);
         }
     }
@@ -79,7 +79,7 @@ impl Sender {
 
     /// Fails the invalid records that the broker names in its response. Returns false if it names none.
     fn fail_invalid_records(&mut self, key: &TopicPartition, answer: &ProducePartitionResponse) -> bool {
-        if self.broken.is_some() {
+        if self.fatal_error.is_some() {
             return false;
         }
         let what = format!("write to {key}");
@@ -91,32 +91,37 @@ impl Sender {
         let blamed: BTreeMap<usize, Arc<Error>> = answer.record_errors.iter().filter_map(error).collect();
         let queue = self.partitions.get_mut(key);
         let is_done = queue.is_some_and(|queue| queue.fail_invalid_records(&blamed));
-        if is_done && self.scope.is_some() {
+        if is_done && self.transaction.is_some() {
             // In a transaction, the other records must not be written without them.
             self.fail_permanently(&Arc::new(Error::Closed("the producer")));
         }
         is_done
     }
 
-    /// Retries a batch, splits it or gives it up. Giving up fails a transaction; outside of one, a lost sequence makes the
-    /// producer request a new id.
+    /// Retries the first batch of a partition, splits it or gives it up.
     fn refused(&mut self, key: &TopicPartition, failed: &FailedAttempt) {
         let Some(queue) = self.partitions.get_mut(key) else { return };
         let error = &failed.error;
         let attempt = queue.head().map_or(0, |head| head.attempt - 1);
-        if self.broken.is_some() {
+        if self.fatal_error.is_some() {
             return queue.fail(error);
         }
 
-        // The guards change the queue: `split` halves the batch, and `recover_sequence` prepares it for another attempt.
-        let verdict = match error.code() {
-            Some(ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE) if queue.split() => {
-                return;
+        let decision = match error.code() {
+            Some(ErrorCode::MESSAGE_TOO_LARGE | ErrorCode::RECORD_LIST_TOO_LARGE) => {
+                let was_split = queue.split();
+                if was_split {
+                    return;
+                }
+                retry::after(error, attempt)
             }
-            Some(code @ (ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER | ErrorCode::UNKNOWN_PRODUCER_ID))
-                if queue.recover_sequence(code) =>
-            {
-                RetryDecision::Again(StaleCache::Nothing)
+            Some(code @ (ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER | ErrorCode::UNKNOWN_PRODUCER_ID)) => {
+                let has_recovered = queue.recover_sequence(code);
+                if has_recovered {
+                    RetryDecision::Again(StaleCache::Nothing)
+                } else {
+                    retry::after(error, attempt)
+                }
             }
             // Deleted topics are detected through the metadata, so these error codes do not count as failed attempts.
             Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION | ErrorCode::UNKNOWN_TOPIC_ID) => {
@@ -125,27 +130,14 @@ impl Sender {
             _ => retry::after(error, attempt),
         };
 
-        let RetryDecision::Again(stale) = verdict else {
-            let is_sequence_lost = matches!(
-                error.code(),
-                Some(
-                    ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
-                        | ErrorCode::UNKNOWN_PRODUCER_ID
-                        | ErrorCode::INVALID_PRODUCER_EPOCH
-                        | ErrorCode::PRODUCER_FENCED
-                        | ErrorCode::INVALID_PRODUCER_ID_MAPPING
-                )
-            );
-            queue.fail(error);
-            if self.scope.is_some() {
-                // Lost records cannot be replaced, so the transaction can only be aborted.
-                self.fail_permanently(error);
-            } else if is_sequence_lost {
-                self.identity = None;
-            }
-            return;
-        };
+        match decision {
+            RetryDecision::Again(stale) => self.retry_batch(key, failed, attempt, stale),
+            RetryDecision::GiveUp => self.give_up_batch(key, error),
+        }
+    }
 
+    /// Schedules the next attempt for the first batch of a partition, and updates its leader if that may have changed.
+    fn retry_batch(&mut self, key: &TopicPartition, failed: &FailedAttempt, attempt: u32, stale: StaleCache) {
         // If the response names the current leader, the retry need not wait for a metadata update.
         let leader = failed.response.as_ref().map(|answer| answer.current_leader);
         let mut pause = retry::pause(self.client.options(), attempt, rand::random());
@@ -159,6 +151,31 @@ impl Sender {
         }
         if let Some(queue) = self.partitions.get_mut(key) {
             queue.repeat(Instant::now() + pause);
+        }
+    }
+
+    /// Fails the first batch of a partition. This fails a transaction; outside of one, a lost sequence makes the producer
+    /// request a new id.
+    fn give_up_batch(&mut self, key: &TopicPartition, error: &Arc<Error>) {
+        if let Some(queue) = self.partitions.get_mut(key) {
+            queue.fail(error);
+        }
+
+        let is_sequence_lost = matches!(
+            error.code(),
+            Some(
+                ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
+                    | ErrorCode::UNKNOWN_PRODUCER_ID
+                    | ErrorCode::INVALID_PRODUCER_EPOCH
+                    | ErrorCode::PRODUCER_FENCED
+                    | ErrorCode::INVALID_PRODUCER_ID_MAPPING
+            )
+        );
+        if self.transaction.is_some() {
+            // Lost records cannot be replaced, so the transaction can only be aborted.
+            self.fail_permanently(error);
+        } else if is_sequence_lost {
+            self.identity = None;
         }
     }
 

@@ -129,32 +129,22 @@ impl Client {
     pub async fn describe_groups(&self, ids: &[String]) -> PerGroup<GroupDescription> {
         let mut described = PerGroup::new();
         let mut not_found = ids.to_vec();
-        // Holds the answers for classic groups if they were requested together with those for consumer groups.
-        let mut classic_answers = None;
+        // A short command gets the answers of the second round, for classic groups, together with those of the first.
+        let is_short_command = self.options().needs.brokers;
+        let mut answers_of_next_round = None;
         for group_type in GroupType::LOOKUP_ORDER {
             if not_found.is_empty() {
                 break;
             }
 
-            let ask_as = |group_type| {
-                let ask = move |client: Client, node, groups: Vec<String>| async move {
-                    client.describe_as(group_type, node, &groups).await
-                };
-                self.ask_coordinators(&not_found, "describe groups", ask)
-            };
-            let answers: PerGroup<_> = match classic_answers.take() {
-                Some(answers) => answers,
-                // Asking for both types at once saves a round trip. The classic answers are used in the next round,
-                // and only for groups that are not consumer groups.
-                None if group_type == GroupType::Consumer && self.options().needs.brokers => {
-                    let (answers, mut classic) = tokio::join!(ask_as(group_type), ask_as(GroupType::Classic));
-                    classic.retain(|id, _| {
-                        answers.get(id).is_some_and(|it| it.as_ref().is_err_and(is_not_of_that_type))
-                    });
-                    classic_answers = Some(classic);
-                    answers
-                }
-                None => ask_as(group_type).await,
+            let answers = if let Some(answers) = answers_of_next_round.take() {
+                answers
+            } else if group_type == GroupType::Consumer && is_short_command {
+                let (as_consumer, as_classic) = self.describe_as_consumer_and_classic(&not_found).await;
+                answers_of_next_round = Some(as_classic);
+                as_consumer
+            } else {
+                self.describe_all_as(group_type, &not_found).await
             };
 
             not_found.clear();
@@ -176,6 +166,29 @@ impl Client {
         }));
         self.note_denials("members of groups", described.values());
         described
+    }
+
+    /// Describes groups as if all had this type, with retries.
+    async fn describe_all_as(&self, group_type: GroupType, ids: &[String]) -> PerGroup<GroupDescription> {
+        let ask = move |client: Client, node, groups: Vec<String>| async move {
+            client.describe_as(group_type, node, &groups).await
+        };
+        self.ask_coordinators(ids, "describe groups", ask).await
+    }
+
+    /// Describes groups as consumer groups and as classic groups at once, which saves a round trip. The second result
+    /// contains only the groups that are not consumer groups.
+    async fn describe_as_consumer_and_classic(
+        &self,
+        ids: &[String],
+    ) -> (PerGroup<GroupDescription>, PerGroup<GroupDescription>) {
+        let (as_consumer, mut as_classic) = tokio::join!(
+            self.describe_all_as(GroupType::Consumer, ids),
+            self.describe_all_as(GroupType::Classic, ids)
+        );
+        as_classic
+            .retain(|id, _| matches!(as_consumer.get(id), Some(Err(error)) if is_not_of_that_type(error)));
+        (as_consumer, as_classic)
     }
 
     /// Requests groups from a coordinator as if all had this type.

@@ -232,14 +232,16 @@ impl Library {
 
         let mut credentials = Handle { raw: null_mut(), release: gss.gss_release_cred };
         let out = &mut credentials.raw;
+        let default_lifetime = 0;
         let mut lifetime_seconds = 0;
         // SAFETY: all pointers refer to local values that outlive the call, or are null where the standard allows it.
         self.call(|minor| unsafe {
             match &self.stores {
+                // Only an extension of GSS-API accepts a store, and some libraries lack it.
                 _ if pairs.is_empty() => (gss.gss_acquire_cred)(
                     minor,
                     wanted,
-                    0,
+                    default_lifetime,
                     &mechanisms,
                     INITIATE,
                     out,
@@ -249,7 +251,7 @@ impl Library {
                 Some(Stores { gss_acquire_cred_from: acquire }) => acquire(
                     minor,
                     wanted,
-                    0,
+                    default_lifetime,
                     &mechanisms,
                     INITIATE,
                     &store,
@@ -402,12 +404,14 @@ impl Context {
     /// call has no input, and may ask the KDC.
     pub(super) fn step(&mut self, received: &[u8]) -> Result<Vec<u8>, Status> {
         let init = self.library.standard.gss_init_sec_context;
-        let none = null_mut();
         let credentials = self.ticket.credentials.raw;
         let server = self.server.raw;
         let context = &mut self.raw;
         let mechanism = Oid::of(KERBEROS);
         let input = Buffer::of(received);
+        let default_lifetime = 0;
+        let no_channel_bindings = null_mut();
+        let unused_output = null_mut();
 
         // SAFETY: the handles are valid, the context is null or from an earlier call, and the other pointers refer to
         // local values, or are null where the standard allows it.
@@ -419,13 +423,13 @@ impl Context {
                 server,
                 &mechanism,
                 FLAGS,
-                0,
-                none,
+                default_lifetime,
+                no_channel_bindings,
                 &input,
-                none,
+                unused_output,
                 out,
-                none,
-                none,
+                unused_output,
+                unused_output,
             )
         })?;
         self.is_established = major & CONTINUE_NEEDED == 0;

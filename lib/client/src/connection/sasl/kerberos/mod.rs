@@ -166,28 +166,30 @@ impl Kerberos {
             started.map_err(|status| cause::of_service(&status, shown, host))
         };
 
-        match attempt(ServerName::Principal(&exact), exact.trim_end_matches('@')) {
-            Err(
-                error @ SecurityError::Kerberos {
-                    kind: KerberosFailure::UnknownService | KerberosFailure::WrongHost,
-                    ..
-                },
-            ) if !is_principal => {
-                // A trailing `@` means that `krb5.conf` has no realm for the host.
-                if let Some(in_default_realm) = exact.strip_suffix('@') {
-                    match attempt(ServerName::Principal(in_default_realm), in_default_realm) {
-                        Err(error) if !error.is_temporary() => {}
-                        outcome => return outcome,
-                    }
-                }
+        let first_error = match attempt(ServerName::Principal(&exact), exact.trim_end_matches('@')) {
+            Err(error) if !is_principal && is_wrong_server_name(&error) => error,
+            outcome => return outcome,
+        };
 
-                // If this fails too, the error of the first attempt is reported.
-                let shown = format!("{service} on the canonical name of {host}");
-                attempt(ServerName::HostBased(&format!("{service}@{host}")), &shown).map_err(|_| error)
+        // A trailing `@` means that `krb5.conf` has no realm for the host.
+        if let Some(in_default_realm) = exact.strip_suffix('@') {
+            match attempt(ServerName::Principal(in_default_realm), in_default_realm) {
+                Err(error) if !error.is_temporary() => {}
+                outcome => return outcome,
             }
-            outcome => outcome,
         }
+
+        let shown = format!("{service} on the canonical name of {host}");
+        attempt(ServerName::HostBased(&format!("{service}@{host}")), &shown).map_err(|_| first_error)
     }
+}
+
+/// Returns true if another name of the server may succeed after this error.
+fn is_wrong_server_name(error: &SecurityError) -> bool {
+    matches!(
+        error,
+        SecurityError::Kerberos { kind: KerberosFailure::UnknownService | KerberosFailure::WrongHost, .. }
+    )
 }
 
 /// State of an authentication.
