@@ -54,6 +54,17 @@ impl TopicKey {
             _ => TopicRef::Id(TopicId(self.id)),
         }
     }
+
+    /// Returns the resource in a request that must have either a name or an id.
+    fn require_name_or_id(self) -> Resource {
+        let has_name = self.name.is_some();
+        let has_id = !self.id.is_nil();
+        match (has_name, has_id) {
+            (true, false) | (false, true) => Resource::Topic(self),
+            (true, true) => Resource::AmbiguousTopic(self.to_ref()),
+            (false, false) => Resource::AmbiguousTopic(TopicRef::Name(StrBytes::default())),
+        }
+    }
 }
 
 /// Message whose keys are read.
@@ -139,21 +150,22 @@ impl Path {
     pub(super) fn enter(&mut self, element: View<'_>, keys: &[Key], side: Side) -> bool {
         let mut resource = None;
         let mut config_type = 0;
+        // A topic can have two keys, so its resource is created after all of them have been read.
+        let mut topic_name = None;
+        let mut topic_id = None;
         let mut needs_name_or_id = false;
-        let mut name = None;
-        let mut id = None;
         for key in keys {
             let field = if side == Side::Request { key.in_request } else { key.in_response };
             let value = || Scalar::read(element, field);
             match key.role {
                 // The key has no field on this side.
                 _ if field.is_empty() => {}
-                Role::Topic => name = value().into_text(),
+                Role::Topic => topic_name = value().into_text(),
                 Role::TopicOrNull => {
-                    name = value().into_text();
+                    topic_name = value().into_text();
                     needs_name_or_id = side == Side::Request;
                 }
-                Role::TopicId => id = if let Scalar::Id(id) = value() { Some(id) } else { None },
+                Role::TopicId => topic_id = if let Scalar::Id(id) = value() { Some(id) } else { None },
                 Role::Partition => resource = Some(Resource::Partition(value().number() as i32)),
                 Role::Group => resource = value().into_text().map(Resource::Group),
                 Role::TransactionalId => resource = value().into_text().map(Resource::TransactionalId),
@@ -167,17 +179,10 @@ impl Path {
             }
         }
 
-        if name.is_some() || id.is_some() {
-            let topic = TopicKey { name, id: id.unwrap_or_default() };
-            let has_both_or_neither = topic.name.is_some() != topic.id.is_nil();
-            let is_ambiguous = needs_name_or_id && has_both_or_neither;
-            resource = Some(if !is_ambiguous {
-                Resource::Topic(topic)
-            } else if topic.id.is_nil() {
-                Resource::AmbiguousTopic(TopicRef::Name(StrBytes::default()))
-            } else {
-                Resource::AmbiguousTopic(topic.to_ref())
-            });
+        if topic_name.is_some() || topic_id.is_some() {
+            let topic = TopicKey { name: topic_name, id: topic_id.unwrap_or_default() };
+            resource =
+                Some(if needs_name_or_id { topic.require_name_or_id() } else { Resource::Topic(topic) });
         }
 
         let is_named = resource.is_some();

@@ -131,41 +131,55 @@ impl Splitter<'_> {
         list: &'static ItemList,
         rejected: &mut Vec<RejectedItem>,
     ) {
+        // Partitions are checked at their own level, and all other resources at the other one.
         let is_checked = list.has(Role::Partition) == (self.level == Level::Partitions);
         let depth = self.path.resources.len();
-        let mut kept = 0;
+        let mut kept_count = 0;
         for position in 0..elements.count() {
             self.path.enter(elements.element(position), list.keys, Side::Request);
             let decision = if is_checked { (self.check)(&self.path.resources) } else { Ok(()) };
 
-            let mut is_kept = decision.is_ok();
-            match decision {
-                // A rejected group has the error itself, without items for its topics.
-                Err(rejection) if list.has(Role::Group) => {
-                    let element = elements.element(position);
-                    rejected.push(RejectedItem::new(element, list, position, Some(&rejection), Vec::new()));
-                }
+            let is_kept = match decision {
+                Ok(()) => self.split_nested(elements, position, list, rejected),
                 Err(rejection) => {
-                    rejected.push(reject(elements.element(position), list, position, &rejection))
+                    let element = elements.element(position);
+                    let item = if list.has(Role::Group) {
+                        // A rejected group has the error itself, without items for its topics.
+                        RejectedItem::new(element, list, position, Some(&rejection), Vec::new())
+                    } else {
+                        reject(element, list, position, &rejection)
+                    };
+                    rejected.push(item);
+                    false
                 }
-                Ok(()) => {
-                    let nested = self.split(&mut elements.element_mut(position), list.lists);
-                    if !nested.is_empty() {
-                        let element = elements.element(position);
-                        // An element that has lost all its nested items is removed too, unless it is a group.
-                        is_kept = list.has(Role::Group) || has_items(element, list.lists);
-                        rejected.push(RejectedItem::new(element, list, position, None, nested));
-                    }
-                }
-            }
+            };
 
             if is_kept {
-                elements.swap_elements(kept, position);
-                kept += 1;
+                elements.swap_elements(kept_count, position);
+                kept_count += 1;
             }
             self.path.resources.truncate(depth);
         }
-        elements.set_count(kept);
+        elements.set_count(kept_count);
+    }
+
+    /// Checks the nested lists of an accepted element, and adds an item with the rejected ones to `rejected`. Returns false if
+    /// the element must be removed, because it has lost all its nested items. A group is never removed for that.
+    fn split_nested(
+        &mut self,
+        elements: &mut dyn List,
+        position: usize,
+        list: &'static ItemList,
+        rejected: &mut Vec<RejectedItem>,
+    ) -> bool {
+        let nested = self.split(&mut elements.element_mut(position), list.lists);
+        if nested.is_empty() {
+            return true;
+        }
+
+        let element = elements.element(position);
+        rejected.push(RejectedItem::new(element, list, position, None, nested));
+        list.has(Role::Group) || has_items(element, list.lists)
     }
 }
 

@@ -162,19 +162,21 @@ impl Output {
         }
     }
 
-    fn write_fields(&mut self, rows: &[FieldSpec], fields: &[&dyn Field]) {
+    /// Writes the regular fields of a struct, and then the tagged fields that differ from their default. Fails if the version
+    /// cannot express a value.
+    fn write_fields(&mut self, specs: &[FieldSpec], fields: &[&dyn Field]) {
         let version = self.version;
-        let mut tagged = 0;
-        for (row, field) in rows.iter().zip(fields) {
+        let mut tagged_count = 0;
+        for (spec, field) in specs.iter().zip(fields) {
             let value = field.view();
-            if !row.is_in(version) {
-                if !row.ignorable && value.number() != row.initial {
-                    self.fail(format!("it has no {}", row.name));
+            if !spec.is_in(version) {
+                if !spec.ignorable && !is_default(spec, value) {
+                    self.fail(format!("it has no {}", spec.name));
                 }
-            } else if row.tag.is_some() {
-                tagged += u32::from(value.number() != row.initial);
-            } else if version < row.null_since && value.number().is_none() {
-                self.fail(format!("its {} cannot be null", row.name));
+            } else if spec.tag.is_some() {
+                tagged_count += u32::from(!is_default(spec, value));
+            } else if version < spec.null_since && is_null(value) {
+                self.fail(format!("its {} cannot be null", spec.name));
             } else {
                 self.write(value);
             }
@@ -183,16 +185,16 @@ impl Output {
         if !self.writer.is_flexible() {
             return;
         }
-        self.writer.uvarint(tagged);
-        if tagged == 0 {
+        self.writer.uvarint(tagged_count);
+        if tagged_count == 0 {
             return;
         }
 
-        // The rows are ordered by tag.
-        for (row, field) in rows.iter().zip(fields) {
-            if let Some(tag) = row.tag
-                && row.is_in(version)
-                && field.view().number() != row.initial
+        // The fields are ordered by tag.
+        for (spec, field) in specs.iter().zip(fields) {
+            if let Some(tag) = spec.tag
+                && spec.is_in(version)
+                && !is_default(spec, field.view())
             {
                 self.write_tagged(tag, field.view());
             }
@@ -211,4 +213,12 @@ impl Output {
     fn fail(&mut self, what: String) {
         self.fault.get_or_insert(what);
     }
+}
+
+fn is_default(spec: &FieldSpec, value: View<'_>) -> bool {
+    value.number() == spec.initial
+}
+
+fn is_null(value: View<'_>) -> bool {
+    value.number().is_none()
 }

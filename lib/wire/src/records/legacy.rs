@@ -108,12 +108,14 @@ pub(super) fn records(
     let mut count = 0;
     while reader.remaining() > 0 {
         let message = read(&mut reader).map_err(malformed(count))?;
+        let first_offset = *first_offset.get_or_insert(message.offset);
+        let delta = message.offset.checked_sub(first_offset).and_then(|delta| i32::try_from(delta).ok());
         // Offsets must increase, and their distance from the first one must fit into 32 bits.
-        let delta = message.offset.checked_sub(*first_offset.get_or_insert(message.offset));
-        last_offset_delta = delta
-            .and_then(|delta| i32::try_from(delta).ok())
-            .filter(|delta| *delta > last_offset_delta)
-            .ok_or(BatchError::Header { what: "a record with offset", value: message.offset })?;
+        last_offset_delta = match delta {
+            Some(delta) if delta > last_offset_delta => delta,
+            _ => return Err(BatchError::Header { what: "a record with offset", value: message.offset }),
+        };
+
         write_record::<&str>(
             &mut records,
             (message.timestamp_ms, last_offset_delta),
