@@ -130,23 +130,13 @@ pub(crate) fn rejection(api: &Api, url: &ServiceUrl, login: &Login, response: &R
             .with_hint(format!("check the rights of this user in the {}", service.noun())),
         (StatusCode::PROXY_AUTHENTICATION_REQUIRED, _) => answered(ErrorKind::NotAuthenticated)
             .with_hint("the HTTP proxy requires a login, which is not supported; use proxy.command instead"),
+        // Unlike after other temporary failures, the server has not carried out the request.
         (StatusCode::TOO_MANY_REQUESTS, _) => answered(ErrorKind::Failing),
         _ if http::is_temporary(status) => answered(ErrorKind::Failing).with_unknown_outcome(),
         _ if status.is_redirection() => {
-            let location = response
-                .headers()
-                .get(LOCATION)
-                .and_then(|value| value.to_str().ok())
-                .unwrap_or("another URL");
-            let hint = format!(
-                "it redirects to {}; redirects are not followed, so correct {}",
-                redact(location),
-                service.url_property()
-            );
-            answered(ErrorKind::InvalidResponse).with_hint(hint)
+            answered(ErrorKind::InvalidResponse).with_hint(redirect_hint(service, response))
         }
-        // Apicurio 2 has the code 0 for a path or method that it lacks.
-        (_, Some(body)) if ![0, UNKNOWN_PATH, 405].contains(&body.error_code) => {
+        (_, Some(body)) if !means_unknown_call(body.error_code) => {
             let message = format!("{} (error {})", shortened(&body.message), body.error_code);
             Error::new(ErrorKind::Rejected(body.error_code), message)
         }
@@ -160,4 +150,18 @@ pub(crate) fn rejection(api: &Api, url: &ServiceUrl, login: &Login, response: &R
         (_, Some(_)) => answered(ErrorKind::Rejected(status.as_u16().into())),
         (_, None) => answered(ErrorKind::InvalidResponse).with_hint(check_url(service)),
     }
+}
+
+/// Returns true if the code in an error body only means that the server lacks the path or the method.
+fn means_unknown_call(error_code: i32) -> bool {
+    const UNKNOWN_METHOD: i32 = 405;
+    // Apicurio 2 has the code 0 for both.
+    [0, UNKNOWN_PATH, UNKNOWN_METHOD].contains(&error_code)
+}
+
+/// Returns the advice for a redirect.
+fn redirect_hint(service: Service, response: &Response<Bytes>) -> String {
+    let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok());
+    let location = redact(location.unwrap_or("another URL"));
+    format!("it redirects to {location}; redirects are not followed, so correct {}", service.url_property())
 }

@@ -11,7 +11,7 @@ use kr_client::Options;
 use kr_client::connection::http::{HttpConnection, address_of};
 use kr_client::connection::{Tls, Token};
 use kr_client::options::Address;
-use kr_client::options::service::ServiceUrl;
+use kr_client::options::service::{Service, ServiceUrl};
 use kr_client::safety::Guard;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
@@ -54,6 +54,23 @@ struct Server {
     idle: IdleConnections,
 }
 
+/// Servers that one call asks in turn.
+struct Rotation {
+    /// Index of the server that each round starts with.
+    first: usize,
+    server_count: usize,
+    /// Total time for which each server has not responded, by its index.
+    waited: Vec<Duration>,
+}
+
+/// Result of asking each server once.
+enum Round<'a> {
+    /// Success with the URL of the server, or an error that ends the call.
+    Final(Result<(&'a ServiceUrl, Bytes), Error>),
+    /// Errors of all servers.
+    AllFailed(Vec<Error>),
+}
+
 /// Servers of one service with their settings.
 #[derive(Debug)]
 pub struct Transport {
@@ -82,8 +99,7 @@ impl Transport {
     /// Prepares the logins and TLS for the servers that the options name. It does not connect.
     pub fn new(api: &'static Api, options: &Options) -> Result<Self, Error> {
         let service = api.service;
-        let own = options.service(service);
-        let urls = &own.urls;
+        let urls = &options.service(service).urls;
         let server = |url: &ServiceUrl| {
             Ok(Server {
                 url: url.clone(),
@@ -92,20 +108,9 @@ impl Transport {
                 idle: IdleConnections::default(),
             })
         };
-        let tls = urls
-            .iter()
-            .any(ServiceUrl::is_tls)
-            .then(|| Tls::prepare(&tls_options(service, options)))
-            .transpose();
-        let proxy = match (own.proxy_host.clone(), own.proxy_port) {
-            (Some(host), Some(port)) => Some(Address { host, port }),
-            (None, None) => None,
-            _ => {
-                let [host, port] = ["proxy.host", "proxy.port"].map(|rest| service.property(rest));
-                let message = format!("an HTTP proxy needs both {host} and {port}");
-                return Err(Error::new(ErrorKind::Config, message));
-            }
-        };
+        let needs_tls = urls.iter().any(ServiceUrl::is_tls);
+        let tls = needs_tls.then(|| Tls::prepare(&tls_options(service, options))).transpose();
+        let proxy = proxy_address(service, options)?;
 
         Ok(Self {
             api,
@@ -202,49 +207,58 @@ impl Transport {
             Some(index) => (1, index),
             None => (self.servers.len(), self.preferred.load(Ordering::Relaxed)),
         };
+        let mut rotation = Rotation { first, server_count, waited: vec![Duration::ZERO; self.servers.len()] };
         let mut pauses = PAUSES_MS.into_iter().map(Duration::from_millis);
         let mut may_have_been_done = false;
-        let mut waited = vec![Duration::ZERO; self.servers.len()];
         loop {
-            let mut failures = Vec::new();
-            for turn in 0..server_count {
-                let index = (first + turn) % self.servers.len();
-                // A server that hangs must leave time for the others. The last one may use all of it.
-                let wait = match u32::try_from(server_count - turn).unwrap_or(u32::MAX) {
-                    1 => limit.left(),
-                    servers_left => (limit.left() / servers_left).min(self.options.request_timeout),
-                };
-                let server = &self.servers[index];
-                let outcome = timeout(wait, self.attempt(server, call)).await.unwrap_or_else(|_| {
-                    waited[index] += wait;
-                    let after = if server_count == 1 { limit.total } else { waited[index] };
-                    Err(timed_out(self.api.service, &server.url, after))
-                });
-
-                match outcome {
-                    // A second deletion would report that there is nothing to delete.
-                    Err(error) if error.may_have_been_done && call.method == Method::DELETE => {
-                        return Err(error);
-                    }
-                    Err(error) if error.is_temporary() || error.kind == ErrorKind::Tls => {
-                        failures.push(error)
-                    }
-                    outcome => {
-                        self.preferred.store(index, Ordering::Relaxed);
-                        return outcome.map(|body| (&server.url, body));
-                    }
-                }
-            }
+            let failures = match self.send_round(call, limit, &mut rotation).await {
+                Round::Final(outcome) => return outcome,
+                Round::AllFailed(failures) => failures,
+            };
 
             may_have_been_done |= failures.iter().any(|error| error.may_have_been_done);
             let is_busy = failures.iter().any(|error| error.kind == ErrorKind::Busy);
             let may_retry = call.is_retried && failures.iter().any(Error::is_temporary);
             // A busy server gets further rounds after the usual pauses are used up.
-            match pauses.next().or(is_busy.then_some(BUSY_PAUSE)) {
-                Some(pause) if may_retry && limit.left() > 2 * pause => sleep(pause).await,
+            let pause = pauses.next().or(is_busy.then_some(BUSY_PAUSE));
+            let leaves_time_for_round = |pause: Duration| limit.left() > 2 * pause;
+            match pause {
+                Some(pause) if may_retry && leaves_time_for_round(pause) => sleep(pause).await,
                 _ => return Err(Error { may_have_been_done, ..combined(self.api.service, failures) }),
             }
         }
+    }
+
+    /// Sends a call to each server once, until one gives a final answer.
+    async fn send_round(&self, call: &Call, limit: TimeLimit, rotation: &mut Rotation) -> Round<'_> {
+        let mut failures = Vec::new();
+        for turn in 0..rotation.server_count {
+            let index = (rotation.first + turn) % self.servers.len();
+            let server = &self.servers[index];
+            // A server that hangs must leave time for the others. The last one may use all of it.
+            let wait = match u32::try_from(rotation.server_count - turn).unwrap_or(u32::MAX) {
+                1 => limit.left(),
+                servers_left => (limit.left() / servers_left).min(self.options.request_timeout),
+            };
+            let outcome = timeout(wait, self.attempt(server, call)).await.unwrap_or_else(|_| {
+                rotation.waited[index] += wait;
+                let after = if rotation.server_count == 1 { limit.total } else { rotation.waited[index] };
+                Err(timed_out(self.api.service, &server.url, after))
+            });
+
+            match outcome {
+                // A second deletion would report that there is nothing to delete.
+                Err(error) if error.may_have_been_done && call.method == Method::DELETE => {
+                    return Round::Final(Err(error));
+                }
+                Err(error) if error.is_temporary() || error.kind == ErrorKind::Tls => failures.push(error),
+                outcome => {
+                    self.preferred.store(index, Ordering::Relaxed);
+                    return Round::Final(outcome.map(|body| (&server.url, body)));
+                }
+            }
+        }
+        Round::AllFailed(failures)
     }
 
     async fn attempt(&self, server: &Server, call: &Call) -> Result<Bytes, Error> {
@@ -383,6 +397,20 @@ impl Transport {
         let mut value = HeaderValue::try_from(text).expect("base64 and tokens are printable ASCII");
         value.set_sensitive(true);
         Ok(value)
+    }
+}
+
+/// Returns the address of the HTTP proxy of a service. Fails if only its host or only its port is set.
+fn proxy_address(service: Service, options: &Options) -> Result<Option<Address>, Error> {
+    let settings = options.service(service);
+    match (settings.proxy_host.clone(), settings.proxy_port) {
+        (Some(host), Some(port)) => Ok(Some(Address { host, port })),
+        (None, None) => Ok(None),
+        _ => {
+            let host = service.property("proxy.host");
+            let port = service.property("proxy.port");
+            Err(Error::new(ErrorKind::Config, format!("an HTTP proxy needs both {host} and {port}")))
+        }
     }
 }
 
