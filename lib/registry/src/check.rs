@@ -31,8 +31,8 @@ impl SubjectCheck {
 }
 
 impl Registry {
-    /// Checks a schema at a level, or at that of the subject. The server is asked only for the level of the subject, and
-    /// only with a `source`, which a schema with unregistered imports does not have.
+    /// Checks a schema at a level, or at that of the subject. The server gives its verdict too, but it can check only at the
+    /// level of the subject, and it needs the `source`, which a schema with unregistered imports does not have.
     pub async fn check(
         &self,
         subject: &str,
@@ -40,14 +40,15 @@ impl Registry {
         level: Option<Level>,
     ) -> Result<SubjectCheck, Error> {
         let mut versions = self.versions(subject, Deleted::Hidden).await?;
-        let registry_can_check = level.is_none() && !versions.is_empty();
+        let subject_exists = !versions.is_empty();
+        let registry_can_check = level.is_none() && subject_exists;
         let level = match level {
             Some(level) => level,
             None => self.level(subject).await?,
         };
         if !level.is_transitive() {
             // Only the latest version counts.
-            versions.drain(..versions.len().saturating_sub(1));
+            versions = Vec::from_iter(versions.last().copied());
         }
 
         let mut earlier = Vec::new();

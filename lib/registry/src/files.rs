@@ -122,6 +122,7 @@ impl Loader<'_> {
         let format = self.format.unwrap_or_else(|| format_of(path, &text));
         let mut imports = self.known.to_vec();
         let mut files = vec![path.to_owned()];
+
         // The parser names one missing import at a time. Each round adds it, and the parser limits their number.
         loop {
             let name = match Schema::parse(format, &text, &imports) {
@@ -136,16 +137,19 @@ impl Loader<'_> {
                 Err(error) => return Err(invalid(error)),
             };
 
+            // If an earlier round has added this import, adding it again would not help.
+            if imports.iter().any(|import| import.name == name) {
+                return Err(invalid(SchemaError::MissingImport(name)));
+            }
             let found = match format {
-                // The import was added in an earlier round, and did not help.
-                _ if imports.iter().any(|import| import.name == name) => None,
                 Format::Avro => self.find_type(&name, path)?,
                 Format::Protobuf | Format::Json => self.find_path(&name, &files),
             };
             let Some(file) = found else { return Err(invalid(SchemaError::MissingImport(name))) };
 
-            let is_of_project = format == Format::Protobuf && is_proto_import(&name, &file);
-            if !is_of_project && !self.may_import(&file, path) {
+            // A plain import of a `.proto` file may start at the root of the project, above the allowed directories.
+            let is_plain_proto_import = format == Format::Protobuf && is_proto_import(&name, &file);
+            if !is_plain_proto_import && !self.may_import(&file, path) {
                 return Err(FileError::NotOffered { name, path: file.canonicalize().unwrap_or(file) });
             }
             imports.push(Import { name, text: kr_text::file::read(&file).map_err(unreadable(&file))? });

@@ -34,29 +34,29 @@ impl Registry {
 
         let mut offset = first.len();
         let mut items = BTreeSet::from_iter(first);
-        let mut may_be_cut = false;
-        while offset >= paged_from {
+        if offset < paged_from {
+            return Ok(Listing { items: items.into_iter().collect(), may_be_cut: false });
+        }
+
+        // A server without pages may still cut its list, as old releases of Apicurio do. Only the length shows that.
+        let may_be_cut = loop {
             let call = Call::get(format!("{path}{separator}offset={offset}"));
             let page: Vec<T> = match transport.call(call, action, limit).await {
-                Err(error) if error.is_unavailable() => return Err(error),
-                // The server rejects `offset`. Old releases of Apicurio have no pages, but cut a list at this length.
-                Err(_) => {
-                    may_be_cut = offset == USUAL_LIMIT;
-                    break;
-                }
                 Ok(page) => page,
+                Err(error) if error.is_unavailable() => return Err(error),
+                // The server rejects `offset`, so it has no pages.
+                Err(_) => break offset == USUAL_LIMIT,
             };
 
             let count_before = items.len();
-            let length = page.len();
+            let page_length = page.len();
             items.extend(page);
-            // A server without pages repeats its answer.
+            // Without new items, either the list has ended, or the server ignores `offset` and repeats its answer.
             if items.len() == count_before {
-                may_be_cut = length == USUAL_LIMIT;
-                break;
+                break page_length == USUAL_LIMIT;
             }
-            offset += length;
-        }
+            offset += page_length;
+        };
         Ok(Listing { items: items.into_iter().collect(), may_be_cut })
     }
 }
