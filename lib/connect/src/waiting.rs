@@ -80,20 +80,12 @@ impl Connect {
             goals.keys().map(|name| (name.clone(), (Arrival::Late, None))).collect();
 
         while !watches.is_empty() {
-            // A single connector is requested by name, instead of listing all.
-            let summaries = match watches.first_key_value() {
-                Some((name, _)) if watches.len() == 1 => {
-                    Vec::from_iter(self.find(name).await?.map(|found| found.summary()))
-                }
-                _ => self.list().await?,
-            };
+            let summaries = self.poll_summaries(&watches).await?;
             let is_last_poll = limit.left() <= POLL_INTERVAL;
 
             for summary in summaries {
-                let watch = watches.get_mut(summary.name.as_str());
-                if let Some(arrival) =
-                    watch.and_then(|watch| watch.see(&summary, Instant::now(), is_last_poll))
-                {
+                let Some(watch) = watches.get_mut(summary.name.as_str()) else { continue };
+                if let Some(arrival) = watch.see(&summary, Instant::now(), is_last_poll) {
                     watches.remove(summary.name.as_str());
                     results.insert(summary.name.clone(), (arrival, Some(summary)));
                 }
@@ -104,6 +96,16 @@ impl Connect {
             sleep(POLL_INTERVAL).await;
         }
         Ok(results)
+    }
+
+    /// Returns summaries that include those of the watched connectors. A single one is requested by name.
+    async fn poll_summaries(&self, watches: &BTreeMap<&str, Watch>) -> Result<Vec<Summary>, Error> {
+        match watches.keys().next() {
+            Some(name) if watches.len() == 1 => {
+                Ok(Vec::from_iter(self.find(name).await?.map(|found| found.summary())))
+            }
+            _ => self.list().await,
+        }
     }
 }
 
