@@ -82,41 +82,73 @@ impl ComposeFile {
         let malformed = |why: String| ReadError::at(&self.path)(io::Error::other(why));
         let service =
             self.services.get(name).ok_or_else(|| malformed(format!("there is no service {name}")))?;
-        let text = |value: &Value| Some(interpolate(value.as_str()?, &|name| outer.get(name).cloned()));
 
+        let mut variables = ServiceVariables::default();
+        // `extends` is the name of a service, or a map with that name and a file.
         let extends = &service["extends"];
-        let mut variables =
-            match (text(extends).or_else(|| text(&extends["service"])), text(&extends["file"])) {
-                (None, _) => ServiceVariables::default(),
-                _ if levels == 0 => return Err(malformed(format!("service {name} extends itself"))),
-                (Some(base), None) => self.service(&base, outer, levels - 1)?,
-                (Some(base), Some(file)) => {
-                    Self::open(&self.beside(&file))?.service(&base, outer, levels - 1)?
-                }
-            };
-        variables.image = text(&service["image"]).or(variables.image);
-
-        let files = &service["env_file"];
-        for entry in files.as_array().map_or(std::slice::from_ref(files), Vec::as_slice) {
-            let Some(file) = text(entry).or_else(|| text(&entry["path"])) else { continue };
-            let path = self.beside(&file);
-            if entry["required"] != "false" || path.exists() {
-                variables.of_files.extend(parse_for_compose(&text_of(&path)?, outer));
+        if let Some(base) = interpolated(extends, outer).or_else(|| interpolated(&extends["service"], outer))
+        {
+            if levels == 0 {
+                return Err(malformed(format!("service {name} extends itself")));
             }
+            variables = match interpolated(&extends["file"], outer) {
+                Some(file) => Self::open(&self.beside(&file))?.service(&base, outer, levels - 1)?,
+                None => self.service(&base, outer, levels - 1)?,
+            };
         }
 
-        let environment = &service["environment"];
-        let listed = environment.as_array().into_iter().flatten().filter_map(text).map(|entry| {
-            let split = entry.split_once('=').map(|(name, value)| (name.to_owned(), Some(value.to_owned())));
-            split.unwrap_or((entry, None))
-        });
-        let mapped =
-            environment.as_object().into_iter().flatten().map(|(name, value)| (name.clone(), text(value)));
-        for (name, value) in listed.chain(mapped) {
-            // A name without a value is passed on from the shell that starts the containers.
-            let value = value.or_else(|| outer.get(&name).cloned()).unwrap_or_else(|| format!("${{{name}}}"));
-            variables.own.insert(name, value);
+        variables.image = interpolated(&service["image"], outer).or(variables.image);
+        variables.of_files.extend(self.read_env_files(&service["env_file"], outer)?);
+        variables.own.extend(environment_variables(&service["environment"], outer));
+        Ok(variables)
+    }
+
+    /// Returns the variables in the files of `env_file`, which is one entry or a list. An entry is a path, or a map with one.
+    fn read_env_files(&self, env_file: &Value, outer: &Variables) -> Result<Variables, ReadError> {
+        let entries = env_file.as_array().map_or(std::slice::from_ref(env_file), Vec::as_slice);
+        let mut variables = Variables::new();
+        for entry in entries {
+            let Some(file) = interpolated(entry, outer).or_else(|| interpolated(&entry["path"], outer))
+            else {
+                continue;
+            };
+            let path = self.beside(&file);
+            let is_required = entry["required"] != "false";
+            if is_required || path.exists() {
+                variables.extend(parse_for_compose(&text_of(&path)?, outer));
+            }
         }
         Ok(variables)
     }
+}
+
+/// Returns the variables of `environment`, which is a list of `NAME=VALUE` or a map.
+fn environment_variables(environment: &Value, outer: &Variables) -> Variables {
+    // A name without a value is passed on from the shell that starts the containers.
+    let passed_on = |name: &str| outer.get(name).cloned().unwrap_or_else(|| format!("${{{name}}}"));
+
+    let mut variables = Variables::new();
+    match environment {
+        Value::Array(entries) => {
+            for entry in entries.iter().filter_map(|entry| interpolated(entry, outer)) {
+                let (name, value) = match entry.split_once('=') {
+                    Some((name, value)) => (name, value.to_owned()),
+                    None => (entry.as_str(), passed_on(&entry)),
+                };
+                variables.insert(name.to_owned(), value);
+            }
+        }
+        Value::Object(entries) => {
+            for (name, value) in entries {
+                variables.insert(name.clone(), interpolated(value, outer).unwrap_or_else(|| passed_on(name)));
+            }
+        }
+        _ => {}
+    }
+    variables
+}
+
+/// Returns a string with its `${NAME}` references replaced, or `None` if the value is not a string.
+fn interpolated(value: &Value, outer: &Variables) -> Option<String> {
+    Some(interpolate(value.as_str()?, &|name| outer.get(name).cloned()))
 }

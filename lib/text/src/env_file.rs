@@ -83,39 +83,52 @@ fn interpolate_nested(text: &str, look_up: &dyn Fn(&str) -> Option<String>, leve
         return text.to_owned();
     }
 
-    let name_length =
-        |text: &str| text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(text.len());
     let mut out = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('$') {
         out.push_str(before);
-        let reference;
-        (reference, rest) = match closing_brace(after) {
+        let (reference, after_reference) = match closing_brace(after) {
             Some(end) => (&after[1..end], &after[end + 1..]),
             None => after.split_at(name_length(after)),
         };
-        // `$$` stands for `$`, and a `$` without a name stays.
+
         if reference.is_empty() {
+            // `$$` stands for `$`, and a `$` without a name stays.
             out.push('$');
             rest = after.strip_prefix('$').unwrap_or(after);
-            continue;
+        } else {
+            out.push_str(&resolve(reference, look_up, levels));
+            rest = after_reference;
         }
-
-        let (name, modifier) = reference.split_at(name_length(reference));
-        // With a colon, an empty value counts as not set.
-        let value = look_up(name).filter(|value| !value.is_empty() || !modifier.starts_with(':'));
-        let nested = |text: &str| interpolate_nested(text, look_up, levels - 1);
-        // `+` replaces a value that is set, `-` gives a default, and `?` marks a required variable.
-        let operator_and_text = modifier.strip_prefix(':').unwrap_or(modifier).split_at_checked(1);
-        out.push_str(&match (operator_and_text, value) {
-            (Some(("+", other)), value) => value.map(|_| nested(other)).unwrap_or_default(),
-            (None | Some(("-" | "?", _)), Some(value)) => value,
-            (Some(("-", default)), None) => nested(default),
-            (Some(("?", _)), None) => format!("${{{name}}}"),
-            _ => format!("${{{reference}}}"),
-        });
     }
     out + rest
+}
+
+/// Returns the text that replaces a reference, which is given without `$` and braces: `NAME`, or `NAME:-default`.
+fn resolve(reference: &str, look_up: &dyn Fn(&str) -> Option<String>, levels: usize) -> String {
+    let (name, modifier) = reference.split_at(name_length(reference));
+    // With a colon, an empty value counts as not set.
+    let (value, modifier) = match modifier.strip_prefix(':') {
+        Some(modifier) => (look_up(name).filter(|value| !value.is_empty()), modifier),
+        None => (look_up(name), modifier),
+    };
+
+    let nested = |text: &str| interpolate_nested(text, look_up, levels - 1);
+    let unresolved = |text: &str| format!("${{{text}}}");
+    match modifier.split_at_checked(1) {
+        None => value.unwrap_or_else(|| unresolved(reference)),
+        Some(("-", default)) => value.unwrap_or_else(|| nested(default)),
+        Some(("+", replacement)) if value.is_some() => nested(replacement),
+        Some(("+", _)) => String::new(),
+        // `?` marks a required variable, and is followed by an error message.
+        Some(("?", _)) => value.unwrap_or_else(|| unresolved(name)),
+        Some(_) => unresolved(reference),
+    }
+}
+
+/// Returns the length of the variable name at the start of a text.
+fn name_length(text: &str) -> usize {
+    text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(text.len())
 }
 
 /// Returns the position of the brace that closes the one at the start of a text.
