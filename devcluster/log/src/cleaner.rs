@@ -18,7 +18,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
-use kr_wire::batch::Batches;
+use kr_wire::batch::{Batch, BatchError, BatchHeader, Batches};
 use kr_wire::ids::{LeaderEpoch, Offset, ProducerId};
 
 use crate::config::LogConfig;
@@ -136,10 +136,45 @@ enum Phase {
 struct Copying {
     group: Range<usize>,
     output: Output,
-    /// True if any record was removed or changed.
-    changes: bool,
+    /// True if segments are merged, or any record was removed or changed.
+    has_changes: bool,
     /// Leader epoch of the last batch.
     epoch: Option<LeaderEpoch>,
+}
+
+impl Copying {
+    /// Adds the records of a batch that compaction keeps to the output. `ends_segment` is true for the last batch of a
+    /// source segment.
+    fn copy_batch(
+        &mut self,
+        batch: &Batch<'_>,
+        ends_segment: bool,
+        filter: &Filter,
+        transactions: &mut Transactions,
+    ) -> Result<(), BatchError> {
+        // A rewritten batch gets a new checksum, so the old one must be verified first.
+        batch.verify_crc()?;
+        let begins_epoch = batch.header.partition_leader_epoch != self.epoch;
+        self.epoch = batch.header.partition_leader_epoch;
+
+        // Two kinds of empty batches must be kept. The last batch of a segment: otherwise there would be a gap between
+        // the segments, which recovery treats as data loss if the log is not compacted. The first batch of an epoch:
+        // otherwise a replica that derives the epochs from the batches would not know the start offset of this epoch,
+        // and could keep records of another leader.
+        let keep_empty = ends_segment || begins_epoch;
+        let (kept, aborted) = filter.apply(batch, transactions, keep_empty)?;
+
+        if let Some(aborted) = aborted {
+            self.output.push_aborted(aborted);
+        }
+        self.has_changes |= kept != Kept::All;
+        match kept {
+            Kept::Nothing => {}
+            Kept::All => self.output.push(&batch.header, batch.bytes()),
+            Kept::Some(rewritten) => self.output.push(&BatchHeader::parse(&rewritten)?, &rewritten),
+        }
+        Ok(())
+    }
 }
 
 impl fmt::Debug for Cleaning {
@@ -249,7 +284,8 @@ impl Cleaning {
                 self.reader.go_to(group.start);
                 let base = self.sources[group.start].base;
                 let output = Output::create(&self.dir, base, self.config.index_interval_bytes)?;
-                current.insert(Box::new(Copying { changes: group.len() > 1, group, output, epoch: None }))
+                let merges_segments = group.len() > 1;
+                current.insert(Box::new(Copying { has_changes: merges_segments, group, output, epoch: None }))
             }
         };
 
@@ -258,37 +294,13 @@ impl Cleaning {
             return self.complete();
         };
 
+        let corrupt = |error: BatchError| source.corrupt(&self.dir, &error);
         for batch in Batches::new(bytes) {
-            let corrupt = |error: &dyn std::fmt::Display| source.corrupt(&self.dir, error);
-            let batch = batch.map_err(|error| corrupt(&error))?;
-            // A rewritten batch gets a new checksum, so the old one must be verified first.
-            batch.verify_crc().map_err(|error| corrupt(&error))?;
-
-            // Two kinds of empty batches must be kept. The last batch of a segment: otherwise there would be a gap
-            // between the segments, which recovery treats as data loss if the log is not compacted. The first batch of
-            // an epoch: otherwise a replica that derives the epochs from the batches would not know the start offset of
-            // this epoch, and could keep records of another leader.
-            let epoch = batch.header.partition_leader_epoch;
-            let begins_epoch = std::mem::replace(&mut copying.epoch, epoch) != epoch;
+            let batch = batch.map_err(corrupt)?;
             let ends_segment = is_last && batch.range().end == bytes.len();
-            let keep_empty = begins_epoch || ends_segment;
-            let (kept, aborted) = self
-                .filter
-                .apply(&batch, &mut self.transactions, keep_empty)
-                .map_err(|error| corrupt(&error))?;
-
-            if let Some(aborted) = aborted {
-                copying.output.push_aborted(aborted);
-            }
-            copying.changes |= kept != Kept::All;
-            match kept {
-                Kept::Nothing => {}
-                Kept::All => copying.output.push(&batch.header, batch.bytes()),
-                Kept::Some(rewritten) => {
-                    let header = kr_wire::batch::BatchHeader::parse(&rewritten);
-                    copying.output.push(&header.map_err(|error| corrupt(&error))?, &rewritten);
-                }
-            }
+            copying
+                .copy_batch(&batch, ends_segment, &self.filter, &mut self.transactions)
+                .map_err(corrupt)?;
         }
 
         let read = bytes.len() as u64;
@@ -301,10 +313,10 @@ impl Cleaning {
     fn complete(&mut self) -> Result<CleaningStep, LogError> {
         let Phase::Copy { current, .. } = &mut self.phase else { unreachable!("the phase is Copy") };
         let Some(copying) = current.take() else { return Ok(CleaningStep::Working { bytes: 0 }) };
-        let Copying { group, output, changes, .. } = *copying;
+        let Copying { group, output, has_changes, .. } = *copying;
         let sources = &self.sources[group];
         let base = sources[0].base;
-        if !changes {
+        if !has_changes {
             output::discard(&self.dir, base)?;
             return Ok(CleaningStep::Working { bytes: 0 });
         }

@@ -122,7 +122,7 @@ pub struct FlushMark {
     /// Number of truncations before the request. A later truncation makes the flush invalid.
     truncations: u64,
     /// Number of file name changes before the request.
-    names: u64,
+    name_changes: u64,
     /// Version of the leader epochs that the flush writes to their file.
     epochs: u64,
 }
@@ -149,12 +149,12 @@ pub struct Log {
     snapshots: Vec<Offset>,
     tail: Tail,
     /// True if the directory and the file with the topic id exist.
-    made: bool,
+    has_dir: bool,
     /// True if there are changes that a clean close must write.
     changed: bool,
     /// Number of file name changes in the directory, and the number of those that are durable.
-    names: u64,
-    names_synced: u64,
+    name_changes: u64,
+    synced_name_changes: u64,
     recovery_point: Offset,
     truncations: u64,
     cleaned: Lazy<Cleaned>,
@@ -163,7 +163,7 @@ pub struct Log {
     /// Files of deleted segments that must be removed.
     deleted_files: Vec<DeletedFile>,
     /// Time of the latest operation.
-    seen: Now,
+    last_used: Now,
 }
 
 /// File to delete, with the time at which it is due.

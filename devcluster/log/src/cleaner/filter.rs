@@ -42,9 +42,9 @@ pub(crate) enum Kept {
 enum Role {
     Data,
     /// Transaction marker that is still needed, because the transaction has batches.
-    Needed,
+    NeededMarker,
     /// Transaction marker without remaining batches.
-    Unneeded,
+    UnneededMarker,
     /// Records of an aborted transaction, or a marker that is no longer needed.
     Discarded,
 }
@@ -124,11 +124,11 @@ impl Filter {
             return Ok((if is_aborted { Role::Discarded } else { Role::Data }, None));
         }
         Ok(match transactions.pass_marker(header, ProducerEffect::of(batch)?) {
-            Marker::Needed(aborted) => (Role::Needed, aborted),
+            Marker::Needed(aborted) => (Role::NeededMarker, aborted),
             Marker::Unneeded if header.delete_horizon_ms().is_some_and(|at| at <= self.now_ms) => {
                 (Role::Discarded, None)
             }
-            Marker::Unneeded => (Role::Unneeded, None),
+            Marker::Unneeded => (Role::UnneededMarker, None),
         })
     }
 
@@ -150,35 +150,37 @@ impl Filter {
             let record = record?;
             let kept = match role {
                 Role::Discarded => false,
-                Role::Needed | Role::Unneeded => true,
+                Role::NeededMarker | Role::UnneededMarker => true,
                 Role::Data => self.keeps(header, &record),
             };
             has_tombstones |= kept && role == Role::Data && record.value.is_none();
             stays.push(kept);
         }
 
-        if !stays.contains(&true) {
-            return Ok(match keep_empty {
-                // The batch was empty before, so it need not be rewritten.
-                true if stays.is_empty() => Kept::All,
-                true => Kept::Some(batch::emptied(batch)),
-                false => Kept::Nothing,
-            });
+        let keeps_none = !stays.contains(&true);
+        if keeps_none {
+            if !keep_empty {
+                return Ok(Kept::Nothing);
+            }
+            let was_empty = stays.is_empty();
+            return Ok(if was_empty { Kept::All } else { Kept::Some(batch::emptied(batch)) });
         }
 
-        let needs_horizon = has_tombstones || role == Role::Unneeded;
+        // Tombstones and unneeded markers are removed by a later cleaning, once the delete horizon has passed.
+        let needs_horizon = has_tombstones || role == Role::UnneededMarker;
         let sets_horizon = needs_horizon && header.delete_horizon_ms().is_none();
-        if !sets_horizon && !stays.contains(&false) {
+        let keeps_all = !stays.contains(&false);
+        if keeps_all && !sets_horizon {
             return Ok(Kept::All);
         }
 
         let retention = i64::try_from(self.delete_retention.as_millis()).unwrap_or(i64::MAX);
         let horizon = sets_horizon.then(|| self.now_ms.saturating_add(retention));
-        let stays = |index: usize| {
+        let is_kept = |index: usize| {
             offer_cpu(index);
             stays[index]
         };
-        Ok(Kept::Some(batch::retain(batch, payload, horizon, stays)?))
+        Ok(Kept::Some(batch::retain(batch, payload, horizon, is_kept)?))
     }
 
     /// Returns true if a record is the latest one with its key. Expired tombstones are not kept.

@@ -59,33 +59,40 @@ impl Log {
         let valid = validate(batch, origin, &self.config, now.wall_ms)?;
         let effect = ProducerEffect::of(&Batch::parse(batch).map_err(|error| corrupt(&error))?)
             .map_err(|error| corrupt(&error))?;
-        let log_append_time = self.config.timestamp_type == TimestampType::LogAppendTime;
+        let uses_append_time = self.config.timestamp_type == TimestampType::LogAppendTime;
 
-        let checked = match self.producers.check(&valid.header, effect, origin) {
-            // The batch may be the retry of one that is older than those in the producer state.
-            Err(error @ AppendError::OutOfOrderSequence { found, last, .. }) if found <= last => {
-                self.find_older(&valid.header).ok_or(error)?
-            }
-            checked => checked?,
-        };
-        match checked {
-            Checked::New => {}
-            Checked::Duplicate { base_offset, last_offset, timestamp } => {
-                return Ok(Appended {
-                    base_offset,
-                    last_offset,
-                    log_append_time_ms: log_append_time.then_some(timestamp),
-                    log_start: self.start,
-                    duplicate: true,
-                });
-            }
+        let checked = self.check_producer(&valid.header, effect, origin)?;
+        if let Checked::Duplicate { base_offset, last_offset, timestamp } = checked {
+            return Ok(Appended {
+                base_offset,
+                last_offset,
+                log_append_time_ms: uses_append_time.then_some(timestamp),
+                log_start: self.start,
+                duplicate: true,
+            });
         }
 
         let placed = valid.place(batch, self.end, epoch).map_err(|error| corrupt(&error))?;
         let header = BatchHeader::parse(&placed).map_err(|error| corrupt(&error))?;
         let incoming = Incoming { range: 0..placed.len(), header, effect };
         let appended = self.append_placed(&placed, &[incoming], now)?;
-        Ok(Appended { log_append_time_ms: log_append_time.then_some(header.max_timestamp), ..appended })
+        Ok(Appended { log_append_time_ms: uses_append_time.then_some(header.max_timestamp), ..appended })
+    }
+
+    /// Checks the epoch and sequence number of a batch against the state of its producer, and detects duplicates.
+    fn check_producer(
+        &self,
+        header: &BatchHeader,
+        effect: ProducerEffect,
+        origin: Origin,
+    ) -> Result<Checked, AppendError> {
+        match self.producers.check(header, effect, origin) {
+            // The batch may be the retry of one that is older than those in the producer state.
+            Err(error @ AppendError::OutOfOrderSequence { found, last, .. }) if found <= last => {
+                self.find_older(header).ok_or(error)
+            }
+            checked => checked,
+        }
     }
 
     /// Searches the end of the log for a duplicate batch that the producer state does not contain. A state that was
@@ -145,6 +152,34 @@ impl Log {
         max_epoch: LeaderEpoch,
         now: Now,
     ) -> Result<Appended, AppendError> {
+        let incoming = self.check_leader_batches(batches, max_epoch)?;
+
+        let start = self.start;
+        if let Some(first) = incoming.first()
+            && first.header.base_offset < start
+        {
+            // The log start offset is inside the first batch: the log restarts at that batch, then gets its start back.
+            self.truncate_fully_and_start_at(first.header.base_offset)?;
+            let appended = self.append_placed(batches, &incoming, now)?;
+            self.advance_start(start)?;
+            return Ok(Appended { log_start: self.start, ..appended });
+        }
+
+        let appended = self.append_placed(batches, &incoming, now);
+        // A follower's records are rarely read, so large appends are not kept in the cache.
+        if batches.len() > CACHED_COPY_BYTES {
+            self.tail.clear();
+        }
+        Ok(appended?)
+    }
+
+    /// Verifies the checksums and offsets of batches from the leader. Returns those before the first with an epoch above
+    /// `max_epoch`.
+    fn check_leader_batches(
+        &self,
+        batches: &Bytes,
+        max_epoch: LeaderEpoch,
+    ) -> Result<Vec<Incoming>, AppendError> {
         let mut incoming: Vec<Incoming> = Vec::new();
         let mut next = self.end;
         for batch in Batches::new(batches) {
@@ -153,37 +188,21 @@ impl Log {
             if batch.header.partition_leader_epoch.is_some_and(|epoch| epoch > max_epoch) {
                 break;
             }
-            if batch.header.base_offset < next && !(incoming.is_empty() && self.begins_inside(&batch.header))
-            {
-                return Err(AppendError::UnexpectedOffset {
-                    expected: next,
-                    found: batch.header.base_offset,
-                });
+            if batch.header.base_offset < next {
+                let may_overlap = incoming.is_empty() && self.begins_inside(&batch.header);
+                if !may_overlap {
+                    return Err(AppendError::UnexpectedOffset {
+                        expected: next,
+                        found: batch.header.base_offset,
+                    });
+                }
             }
 
             next = batch.header.next_offset();
             let effect = ProducerEffect::of(&batch).map_err(|error| corrupt(&error))?;
             incoming.push(Incoming { range: batch.range(), header: batch.header, effect });
         }
-
-        let start = self.start;
-        match incoming.first().map(|first| first.header.base_offset) {
-            // The log start offset is inside the first batch: the log restarts at that batch, then gets its start back.
-            Some(base) if base < start => {
-                self.truncate_fully_and_start_at(base)?;
-                let appended = self.append_placed(batches, &incoming, now)?;
-                self.advance_start(start)?;
-                Ok(Appended { log_start: self.start, ..appended })
-            }
-            _ => {
-                let appended = self.append_placed(batches, &incoming, now);
-                // A follower's records are rarely read, so large appends are not kept in the cache.
-                if batches.len() > CACHED_COPY_BYTES {
-                    self.tail.clear();
-                }
-                Ok(appended?)
-            }
-        }
+        Ok(incoming)
     }
 
     /// Returns true if the log is empty and its start offset is inside the batch.
@@ -201,7 +220,7 @@ impl Log {
         incoming: &[Incoming],
         now: Now,
     ) -> Result<Appended, LogError> {
-        self.seen = now;
+        self.last_used = now;
         let mut appended = Appended {
             base_offset: incoming.first().map_or(self.end, |first| first.header.base_offset),
             last_offset: self.end - 1,
@@ -213,34 +232,12 @@ impl Log {
         let mut rest = incoming;
         while let Some(first) = rest.first() {
             self.make_dir()?;
-            let base = first.header.base_offset;
-            let active = self.segments.last().expect("a log has at least one segment");
-            let max_age = self.segment_age(active.base);
-            if active.is_full_for(Placed::of(&first.header), &self.config, max_age, now.wall_ms) {
-                // Offsets removed by compaction are assigned to the new segment, unless its index cannot represent the
-                // difference.
-                let fits_index = first.header.last_offset() - self.end <= i64::from(i32::MAX);
-                self.roll_to(if fits_index { self.end } else { self.end.max(base) }, now)?;
-            }
+            self.roll_if_full_for(&first.header, now)?;
 
-            let (run, after) = rest.split_at(self.run_length(rest));
-            rest = after;
-            let Some(last) = run.last() else { break };
-            let written = bytes.slice(first.range.start..last.range.end);
-            let interval = self.config.index_interval_bytes;
-            let active = self.segments.last_mut().expect("a log has at least one segment");
-            if self.config.preallocate && active.is_empty() {
-                active.reserve(&self.dir, self.config.segment_bytes.into())?;
-            }
-            let placed = run.iter().map(|batch| Placed::of(&batch.header));
-            active.append(&self.dir, &written, placed, interval)?;
-            self.changed = true;
-
-            for batch in run {
-                self.note(&batch.header, batch.effect)?;
-            }
-            self.tail.push(base, self.end, written);
+            let (fitting, later) = rest.split_at(self.run_length(rest));
+            self.write_to_active(bytes, fitting)?;
             appended.last_offset = self.end - 1;
+            rest = later;
         }
 
         let unflushed = u64::try_from(self.end - self.recovery_point).unwrap_or_default();
@@ -248,6 +245,40 @@ impl Log {
             self.flush_now()?;
         }
         Ok(appended)
+    }
+
+    /// Starts a new segment if the active one is too large or too old for a batch.
+    fn roll_if_full_for(&mut self, batch: &BatchHeader, now: Now) -> Result<(), LogError> {
+        let active = self.segments.last().expect("a log has at least one segment");
+        let max_age = self.segment_age(active.base);
+        if !active.is_full_for(Placed::of(batch), &self.config, max_age, now.wall_ms) {
+            return Ok(());
+        }
+
+        // Offsets removed by compaction are assigned to the new segment, unless its index cannot represent the
+        // difference.
+        let fits_index = batch.last_offset() - self.end <= i64::from(i32::MAX);
+        self.roll_to(if fits_index { self.end } else { self.end.max(batch.base_offset) }, now)
+    }
+
+    /// Appends adjacent batches in `bytes` to the active segment with one write, and updates the state of the log.
+    fn write_to_active(&mut self, bytes: &Bytes, batches: &[Incoming]) -> Result<(), LogError> {
+        let (Some(first), Some(last)) = (batches.first(), batches.last()) else { return Ok(()) };
+        let written = bytes.slice(first.range.start..last.range.end);
+
+        let active = self.segments.last_mut().expect("a log has at least one segment");
+        if self.config.preallocate && active.is_empty() {
+            active.reserve(&self.dir, self.config.segment_bytes.into())?;
+        }
+        let placed = batches.iter().map(|batch| Placed::of(&batch.header));
+        active.append(&self.dir, &written, placed, self.config.index_interval_bytes)?;
+        self.changed = true;
+
+        for batch in batches {
+            self.note(&batch.header, batch.effect)?;
+        }
+        self.tail.push(first.header.base_offset, self.end, written);
+        Ok(())
     }
 
     /// Returns the age at which a segment is rolled. The random reduction is derived from the path and the base offset,
@@ -309,7 +340,7 @@ impl Log {
         segment.create(&self.dir)?;
         self.segments.push(segment);
         self.end = self.end.max(base);
-        self.names += 1;
+        self.name_changes += 1;
         Ok(())
     }
 }

@@ -1,6 +1,9 @@
 //! Selection of segments for compaction, and installation of compacted ones (Kafka:
 //! `LogCleanerManager.cleanableOffsets`, `UnifiedLog.replaceSegments`).
 
+use std::ops::Range;
+use std::time::Duration;
+
 use kr_wire::ids::Offset;
 use kr_wire::time::Now;
 
@@ -39,14 +42,14 @@ impl Dirt {
 pub(super) struct Cleaned {
     /// First offset that is not compacted. `None` if the log was never compacted.
     to: Option<Offset>,
-    /// Same offset, but only after the new file names are durable. `names` is the required number of durable name
+    /// Same offset, but only after the new file names are durable. `name_changes` is the required number of durable name
     /// changes.
     durably_to: Option<Offset>,
-    names: u64,
+    name_changes: u64,
 }
 
 impl Empty for Cleaned {
-    const EMPTY: &'static Self = &Self { to: None, durably_to: None, names: 0 };
+    const EMPTY: &'static Self = &Self { to: None, durably_to: None, name_changes: 0 };
 }
 
 impl Cleaned {
@@ -55,8 +58,8 @@ impl Cleaned {
         self.durably_to = self.durably_to.map(|to| to.min(offset));
     }
 
-    pub(super) fn names_synced(&mut self, names: u64) {
-        if names >= self.names {
+    pub(super) fn names_synced(&mut self, name_changes: u64) {
+        if name_changes >= self.name_changes {
             self.durably_to = self.to;
         }
     }
@@ -76,61 +79,69 @@ impl Log {
     /// Sets the first offset that is not compacted, from the checkpoint or a completed cleaning.
     pub fn set_cleaned_to(&mut self, offset: Offset) {
         self.cleaned.to = Some(offset);
-        self.cleaned.names = self.names;
-        self.cleaned.names_synced(self.names_synced);
+        self.cleaned.name_changes = self.name_changes;
+        self.cleaned.names_synced(self.synced_name_changes);
     }
 
     /// Determines the part that can be compacted: closed segments below the last stable offset that are old enough.
     pub fn dirt(&self, last_stable: Offset, now: Now) -> Result<Dirt, LogError> {
+        // An offset outside the log is outdated, and the whole log then counts as dirty.
         let cleaned_to = self.cleaned.to.filter(|offset| (self.start..=self.end).contains(offset));
         let first_dirty = cleaned_to.unwrap_or(self.start);
 
-        // These are indexes of segments. The cleanable ones are `dirty..end`.
-        let active = self.segments.len() - 1;
-        let mut end = self.segment_of(last_stable).min(active);
-        let dirty = self.segment_of(first_dirty).min(end);
+        let cleanable = self.cleanable_segments(first_dirty, last_stable, now)?;
+        let active_index = self.segments.len() - 1;
+        let is_overdue = self.exceeds_max_lag(&self.segments[cleanable.start..active_index], now)?;
 
-        let timestamp_ago = |lag: std::time::Duration| {
-            let lag = i64::try_from(lag.as_millis()).unwrap_or(i64::MAX);
-            now.wall_ms.saturating_sub(lag)
-        };
-        // Compaction stops at the first segment with a record that is younger than `min.compaction.lag.ms`.
-        if !self.config.min_compaction_lag.is_zero() {
-            let young_after = timestamp_ago(self.config.min_compaction_lag);
-            for at in dirty..end {
-                if self.segments[at].largest(&self.dir)?.is_some_and(|(timestamp, _)| timestamp > young_after)
-                {
-                    end = at;
-                    break;
-                }
-            }
+        let total_size = |segments: &[Segment]| segments.iter().map(Segment::size).sum();
+        let clean_count = self.segments.partition_point(|segment| segment.base < first_dirty);
+        let clean_bytes = total_size(&self.segments[..clean_count]);
+
+        let first_uncleanable = self.segments[cleanable.end].base.max(first_dirty);
+        let has_cleanable_offsets = first_dirty < first_uncleanable;
+        let cleanable_bytes = if has_cleanable_offsets { total_size(&self.segments[cleanable]) } else { 0 };
+        Ok(Dirt { first_dirty, first_uncleanable, clean_bytes, cleanable_bytes, is_overdue })
+    }
+
+    /// Returns the indexes of the segments that can be compacted, from the one with `first_dirty` on. They end before the
+    /// segment with the last stable offset, or before the first with a record younger than `min.compaction.lag.ms`.
+    fn cleanable_segments(
+        &self,
+        first_dirty: Offset,
+        last_stable: Offset,
+        now: Now,
+    ) -> Result<Range<usize>, LogError> {
+        let active_index = self.segments.len() - 1;
+        let end_index = self.segment_of(last_stable).min(active_index);
+        let start_index = self.segment_of(first_dirty).min(end_index);
+        if self.config.min_compaction_lag.is_zero() {
+            return Ok(start_index..end_index);
         }
 
+        let too_young_after = timestamp_before(now, self.config.min_compaction_lag);
+        for index in start_index..end_index {
+            let largest = self.segments[index].largest(&self.dir)?;
+            if largest.is_some_and(|(timestamp, _)| timestamp > too_young_after) {
+                return Ok(start_index..index);
+            }
+        }
+        Ok(start_index..end_index)
+    }
+
+    /// Returns true if the first batch of one of these segments is older than `max.compaction.lag.ms`.
+    fn exceeds_max_lag(&self, segments: &[Segment], now: Now) -> Result<bool, LogError> {
+        if self.config.max_compaction_lag == Duration::MAX {
+            return Ok(false);
+        }
+
+        let overdue_before = timestamp_before(now, self.config.max_compaction_lag);
         let mut is_overdue = false;
-        if self.config.max_compaction_lag != std::time::Duration::MAX {
-            let overdue_before = timestamp_ago(self.config.max_compaction_lag);
-            for segment in &self.segments[dirty..active] {
-                let first_timestamp =
-                    segment.find(&self.dir, segment.base)?.map(|(_, header)| header.max_timestamp);
-                is_overdue |=
-                    first_timestamp.is_some_and(|timestamp| timestamp > 0 && timestamp < overdue_before);
-            }
+        for segment in segments {
+            let Some((_, first_batch)) = segment.find(&self.dir, segment.base)? else { continue };
+            let has_timestamp = first_batch.max_timestamp > 0;
+            is_overdue |= has_timestamp && first_batch.max_timestamp < overdue_before;
         }
-
-        let bytes = |segments: &[Segment]| segments.iter().map(Segment::size).sum();
-        let first_uncleanable = self.segments[end].base;
-        let clean_segments = self.segments.partition_point(|segment| segment.base < first_dirty);
-        Ok(Dirt {
-            first_dirty,
-            first_uncleanable: first_uncleanable.max(first_dirty),
-            clean_bytes: bytes(&self.segments[..clean_segments]),
-            cleanable_bytes: if first_uncleanable > first_dirty {
-                bytes(&self.segments[dirty..end])
-            } else {
-                0
-            },
-            is_overdue,
-        })
+        Ok(is_overdue)
     }
 
     /// Starts a cleaning of the dirty part. No segment is deleted until [`Log::end_cleaning`] is called.
@@ -203,7 +214,7 @@ impl Log {
         let segment = Segment::sealed(base, next, cleaned.size, now.wall_ms);
         self.segments.splice(replaced, [segment]);
         self.tail.forget_below(next);
-        self.names += 1;
+        self.name_changes += 1;
         self.changed = true;
         self.drop_snapshots_of(&cleaned.replaces[1..])
     }
@@ -231,4 +242,9 @@ impl Log {
         }
         Ok(())
     }
+}
+
+/// Returns the timestamp in milliseconds that lies `age` before now.
+fn timestamp_before(now: Now, age: Duration) -> i64 {
+    now.wall_ms.saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))
 }

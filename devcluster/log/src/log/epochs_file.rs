@@ -105,7 +105,7 @@ impl Log {
 
     /// Returns an object that writes the epochs when it is synced. Returns `None` if they are already durable.
     pub(super) fn epochs_to_save(&mut self) -> Option<SaveEpochs> {
-        if self.epochs_file.is_saved() || !self.made {
+        if self.epochs_file.is_saved() || !self.has_dir {
             return None;
         }
         Some(SaveEpochs {

@@ -19,49 +19,62 @@ impl Log {
     /// The files must be synced in order, then [`Log::flushed`] must be called. A request may be dropped, because the
     /// next one contains the same files.
     pub fn unflushed(&mut self) -> Result<Option<FlushRequest>, LogError> {
-        // `names` counts the changes of file names in the directory. `made` is false until the directory exists.
-        let names_synced = self.names == self.names_synced;
-        if !self.made || (self.recovery_point >= self.end && names_synced) {
+        let has_unsynced_records = self.recovery_point < self.end;
+        let has_unsynced_names = self.name_changes != self.synced_name_changes;
+        if !self.has_dir || !(has_unsynced_records || has_unsynced_names) {
             return Ok(None);
         }
 
-        let mut files: Vec<Arc<dyn DiskFile>> = Vec::new();
-        // A segment gets its index files when it is closed, which can be after all its records were flushed.
-        let from =
+        let mut files = self.unflushed_segment_files()?;
+        if let Some(epochs) = self.epochs_to_save() {
+            files.push(Arc::new(epochs));
+        }
+        if has_unsynced_names {
+            self.push_directory_files(&mut files);
+        }
+
+        let mark = FlushMark {
+            up_to: self.end,
+            truncations: self.truncations,
+            name_changes: self.name_changes,
+            epochs: self.epochs_file.version(),
+        };
+        Ok(Some(FlushRequest { files, mark }))
+    }
+
+    /// Returns the files of the segments from the recovery point on. Closed segments come with their indexes and the
+    /// producer snapshot at their end.
+    fn unflushed_segment_files(&mut self) -> Result<Vec<Arc<dyn DiskFile>>, LogError> {
+        // The segment that ends at the recovery point is included. It gets its index files when it is closed, which can
+        // be after all its records were flushed.
+        let first_index =
             self.segments.partition_point(|segment| segment.base < self.recovery_point).saturating_sub(1);
-        let active = self.segments.len() - 1;
-        for (at, segment) in self.segments.iter_mut().enumerate().skip(from) {
+        let active_index = self.segments.len() - 1;
+
+        let mut files: Vec<Arc<dyn DiskFile>> = Vec::new();
+        for (index, segment) in self.segments.iter_mut().enumerate().skip(first_index) {
             segment.create(&self.dir)?;
             files.push(Arc::clone(segment.file(&self.dir)?));
-            if at < active {
+            if index < active_index {
                 self.dir.push_existing(segment.base, FileKind::OffsetIndex, &mut files);
                 self.dir.push_existing(segment.base, FileKind::TimeIndex, &mut files);
                 self.dir.push_existing(segment.base, FileKind::TransactionIndex, &mut files);
                 self.dir.push_existing(segment.next, FileKind::ProducerSnapshot, &mut files);
             }
         }
+        Ok(files)
+    }
 
-        if let Some(epochs) = self.epochs_to_save() {
-            files.push(Arc::new(epochs));
+    /// Adds the file with the topic id, the directory, and its parent. New names are durable only after their directory
+    /// is synced, and the directory itself after its parent.
+    fn push_directory_files(&self, files: &mut Vec<Arc<dyn DiskFile>>) {
+        if let Ok(file) = self.dir.disk.open(&self.dir.path.join(PARTITION_METADATA), false) {
+            files.push(file);
         }
-        // New names are durable only after their directory is synced, and the directory itself after its parent.
-        if !names_synced {
-            if let Ok(file) = self.dir.disk.open(&self.dir.path.join(PARTITION_METADATA), false) {
-                files.push(file);
-            }
-            let parent = self.dir.path.parent();
-            for path in std::iter::once(self.dir.path.as_path()).chain(parent) {
-                files.push(Arc::new(DirSync { disk: Arc::clone(&self.dir.disk), path: path.to_owned() }));
-            }
+        let parent = self.dir.path.parent();
+        for path in std::iter::once(self.dir.path.as_path()).chain(parent) {
+            files.push(Arc::new(DirSync { disk: Arc::clone(&self.dir.disk), path: path.to_owned() }));
         }
-
-        let mark = FlushMark {
-            up_to: self.end,
-            truncations: self.truncations,
-            names: self.names,
-            epochs: self.epochs_file.version(),
-        };
-        Ok(Some(FlushRequest { files, mark }))
     }
 
     /// Handles a completed flush and returns the recovery point. If the log was truncated after the request, the
@@ -69,8 +82,8 @@ impl Log {
     pub fn flushed(&mut self, mark: FlushMark) -> Offset {
         if mark.truncations == self.truncations {
             self.recovery_point = self.recovery_point.max(mark.up_to);
-            self.names_synced = self.names_synced.max(mark.names);
-            self.cleaned.names_synced(self.names_synced);
+            self.synced_name_changes = self.synced_name_changes.max(mark.name_changes);
+            self.cleaned.names_synced(self.synced_name_changes);
             self.epochs_file.flushed(mark.epochs);
         }
         self.recovery_point
@@ -83,7 +96,7 @@ impl Log {
 
     /// Creates the directory and the file with the topic id, if they do not exist.
     pub(super) fn make_dir(&mut self) -> Result<(), LogError> {
-        if self.made {
+        if self.has_dir {
             return Ok(());
         }
         self.dir.disk.create_dir(&self.dir.path).at("create", &self.dir.path)?;
@@ -97,9 +110,9 @@ impl Log {
         }
         file.write_at(content.as_bytes(), 0).at("write", &path)?;
 
-        self.made = true;
+        self.has_dir = true;
         self.changed = true;
-        self.names += 1;
+        self.name_changes += 1;
         Ok(())
     }
 
@@ -111,7 +124,7 @@ impl Log {
         let content = producer_snapshot::encode(&self.producers.snapshot());
         self.dir.put(at, FileKind::ProducerSnapshot, &content)?;
         self.snapshots.push(at);
-        self.names += 1;
+        self.name_changes += 1;
         Ok(())
     }
 
@@ -125,7 +138,7 @@ impl Log {
 
         // A flush leaves out the indexes of the active segment, which are written only now.
         let mut files: Vec<Arc<dyn DiskFile>> = Vec::new();
-        if self.made
+        if self.has_dir
             && self.changed
             && let Some(active) = self.segments.last()
         {
@@ -162,7 +175,7 @@ impl Log {
 
     /// Writes the data that an open log keeps only in memory: indexes and producer state.
     fn complete(&mut self) -> Result<(), LogError> {
-        if !self.made || !self.changed {
+        if !self.has_dir || !self.changed {
             return Ok(());
         }
         if self.end > self.first_segment_base() {
@@ -175,7 +188,7 @@ impl Log {
             active.release(&self.dir, self.config.segment_bytes.into())?;
         }
         active.write_indexes(&self.dir)?;
-        self.names += 1;
+        self.name_changes += 1;
         Ok(())
     }
 
@@ -192,7 +205,7 @@ impl Log {
     }
 
     fn rename_dir(self, state: DirState, id: Uuid) -> Result<Option<PathBuf>, LogError> {
-        if !self.made {
+        if !self.has_dir {
             return Ok(None);
         }
         let from = &self.dir.path;

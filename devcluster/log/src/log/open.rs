@@ -67,16 +67,16 @@ impl Log {
             high_watermark: open.high_watermark,
             snapshots: found.snapshots.iter().copied().collect(),
             tail: open.tail.join(),
-            made: found.has_topic_id,
+            has_dir: found.has_topic_id,
             changed: false,
-            names: 0,
-            names_synced: 0,
+            name_changes: 0,
+            synced_name_changes: 0,
             recovery_point: open.recovery_point,
             truncations: 0,
             cleaned: Default::default(),
             is_being_cleaned: false,
             deleted_files: Vec::new(),
-            seen: open.now,
+            last_used: open.now,
         };
 
         if exists {
@@ -100,41 +100,55 @@ impl Log {
         mut repaired: Vec<PathBuf>,
     ) -> Result<Recovered, LogError> {
         let segments: Vec<(Offset, u64)> = found.logs.iter().map(|(base, size)| (*base, *size)).collect();
-        let first_unindexed =
-            segments.iter().position(|(base, _)| !found.indexed.contains(base)).unwrap_or(segments.len());
-        let first_unchecked = if clean {
-            first_unindexed
-        } else {
-            // If the recovery point is the base offset of a segment, the indexes of the segment before it may have been
-            // written after the flush.
-            let first_unflushed = segments.partition_point(|(base, _)| *base < self.recovery_point);
-            first_unflushed.saturating_sub(1).min(first_unindexed)
-        };
-        let (trusted, mut unchecked) = segments.split_at(first_unchecked);
+        let (trusted, mut unchecked) = segments.split_at(self.count_trusted(&segments, found, clean));
 
         repaired.extend(self.repair(trusted, found.has_transaction_index)?);
         for (at, (base, size)) in trusted.iter().enumerate() {
             let next = segments.get(at + 1).map_or(*base, |(next, _)| *next);
-            self.segments.push(Segment::sealed(*base, next, *size, self.seen.wall_ms));
+            self.segments.push(Segment::sealed(*base, next, *size, self.last_used.wall_ms));
         }
 
-        // If all segments are trusted, the last one is loaded again as the active one. If its file does not end with a valid
-        // batch, it is checked after all.
+        // If all segments are trusted, the last one becomes the active one. If that fails, it is checked after all.
         if unchecked.is_empty()
-            && let Some((base, size)) = trusted.last()
+            && let Some(last @ (base, size)) = trusted.last()
         {
-            let interval = self.config.index_interval_bytes;
-            let (segment, extent) = Segment::load(&self.dir, *base, *size, interval, self.seen.wall_ms)?;
-            self.segments.pop();
-            if extent.valid == extent.file {
-                self.end = segment.next;
-                self.segments.push(segment);
-                self.rebuild_producers(self.end)?;
-            } else {
-                unchecked = &trusted[trusted.len() - 1..];
+            let is_active = self.activate_last_segment(*base, *size)?;
+            if !is_active {
+                unchecked = std::slice::from_ref(last);
             }
         }
-        Ok(Recovered { repaired, ..self.check(unchecked)? })
+        let recovered = self.check(unchecked)?;
+        Ok(Recovered { repaired, ..recovered })
+    }
+
+    /// Returns the number of segments at the start of the log whose batches need no check: they have their indexes, and
+    /// were flushed or closed by a clean shutdown.
+    fn count_trusted(&self, segments: &[(Offset, u64)], found: &DirContent, clean: bool) -> usize {
+        let indexed = segments.iter().take_while(|(base, _)| found.indexed.contains(base)).count();
+        if clean {
+            return indexed;
+        }
+
+        // The last segment that starts below the recovery point is not trusted. Even if it ends there, its indexes may
+        // have been written after the flush.
+        let below_recovery_point = segments.partition_point(|(base, _)| *base < self.recovery_point);
+        below_recovery_point.saturating_sub(1).min(indexed)
+    }
+
+    /// Loads the last segment again as the active one, and restores the producer state at its end. If its file does not
+    /// end with a valid batch, takes the segment out of the log and returns false.
+    fn activate_last_segment(&mut self, base: Offset, size: u64) -> Result<bool, LogError> {
+        let interval = self.config.index_interval_bytes;
+        let (segment, extent) = Segment::load(&self.dir, base, size, interval, self.last_used.wall_ms)?;
+        self.segments.pop();
+        if extent.valid != extent.file {
+            return Ok(false);
+        }
+
+        self.end = segment.next;
+        self.segments.push(segment);
+        self.rebuild_producers(self.end)?;
+        Ok(true)
     }
 
     /// Checks the last segments of the log, given by base offset and size. Removes invalid batches and all data after them.
@@ -150,24 +164,26 @@ impl Log {
         self.changed = true;
         self.epochs_file.changed();
 
-        let mut was_compacted = false;
+        let mut previous_was_compacted = false;
         for (at, (base, size)) in unchecked.iter().enumerate() {
-            // Only compaction creates gaps, and never only at the end of a segment. Any other gap means that the end of
-            // the previous segment was lost.
-            let follows_gap = at > 0 && *base > self.end && !was_compacted;
+            // A gap before a segment means that the end of the previous one was lost, unless compaction has removed it.
+            // Compaction never leaves a gap only at the end, so the previous segment must then have other gaps too.
+            let is_first = at == 0;
+            let follows_lost_records = !is_first && *base > self.end && !previous_was_compacted;
             let overlaps = *base < self.end;
-            if follows_gap || overlaps {
+            if follows_lost_records || overlaps {
                 recovered.dropped_segments = self.drop_segments(&unchecked[at..])?;
                 break;
             }
 
-            if at > 0 {
+            if !is_first {
                 self.seal_checked(*base)?;
             }
             let (extent, has_gaps) = self.check_segment(*base, *size)?;
-            was_compacted = has_gaps && self.config.cleanup.compact;
+            previous_was_compacted = has_gaps && self.config.cleanup.compact;
             recovered.recovered_segments += 1;
-            if extent.valid < extent.file {
+            let has_invalid_tail = extent.valid < extent.file;
+            if has_invalid_tail {
                 recovered.truncated_bytes = extent.file - extent.valid;
                 recovered.dropped_segments = self.drop_segments(&unchecked[at + 1..])?;
                 break;
@@ -198,7 +214,7 @@ impl Log {
     /// Checks a segment, truncates it at the first invalid batch, and makes it the active one. Also returns true if
     /// there are gaps between the offsets of its records.
     fn check_segment(&mut self, base: Offset, size: u64) -> Result<(Extent, bool), LogError> {
-        let now_ms = self.seen.wall_ms;
+        let now_ms = self.last_used.wall_ms;
         let Self { dir, epochs, producers, config, .. } = self;
         let interval = config.index_interval_bytes;
         let mut has_gaps = false;
@@ -250,13 +266,13 @@ impl Log {
     /// Sets the offsets, epochs and producer state after the segments were loaded.
     fn finish_opening(&mut self, clean: bool, log_start: Option<Offset>) -> Result<(), LogError> {
         if self.segments.is_empty() {
-            self.segments.push(Segment::new(Offset::ZERO, self.seen.wall_ms));
+            self.segments.push(Segment::new(Offset::ZERO, self.last_used.wall_ms));
         }
         self.drop_snapshots_above(self.end)?;
         self.recovery_point = if clean { self.end } else { self.recovery_point.min(self.end) };
-        if !clean && self.made {
+        if !clean && self.has_dir {
             self.changed = true;
-            self.names += 1;
+            self.name_changes += 1;
         }
         let start = log_start.unwrap_or(Offset::ZERO);
         if self.end < start {
@@ -318,7 +334,7 @@ impl Log {
                     continue;
                 }
                 let expiration = self.config.producer_expiration;
-                self.producers = ProducerState::restore(&entries, self.seen.wall_ms, expiration).into();
+                self.producers = ProducerState::restore(&entries, self.last_used.wall_ms, expiration).into();
                 from = offset;
                 break;
             }
@@ -374,7 +390,8 @@ impl DirContent {
             Err(error) => return Err(error).at("list", &dir.path),
         };
 
-        let mut swaps = BTreeMap::new();
+        // A cleaning gives its output the suffix `.swap` while it replaces the old segments.
+        let mut swapped_logs = BTreeMap::new();
         let mut swapped_indexes = Vec::new();
         let has_topic_id = partition_metadata::read(dir.disk.as_ref(), &dir.path)?.is_some();
         let mut found = Self { has_topic_id, ..Self::default() };
@@ -389,7 +406,7 @@ impl DirContent {
             match (file.leftover, file.kind) {
                 (Some(Leftover::Deleted | Leftover::Cleaned), _) => dir.remove(&path)?,
                 (Some(Leftover::Swap), FileKind::Log) => {
-                    swaps.insert(file.offset, entry.len);
+                    swapped_logs.insert(file.offset, entry.len);
                 }
                 (Some(Leftover::Swap), kind) => swapped_indexes.push((file.offset, kind)),
                 (None, FileKind::Log) => {
@@ -405,25 +422,30 @@ impl DirContent {
         }
 
         // The output of a cleaning is complete if its log file is a swap file. Swap indexes without one are deleted.
-        for (base, size) in &swaps {
+        for (base, size) in &swapped_logs {
             found.swap_in(dir, (*base, *size), &swapped_indexes, &mut indexes)?;
         }
-        for (base, kind) in swapped_indexes.iter().filter(|(base, _)| !swaps.contains_key(base)) {
+        for (base, kind) in swapped_indexes.iter().filter(|(base, _)| !swapped_logs.contains_key(base)) {
             dir.remove(&dir.leftover(*base, *kind, Leftover::Swap))?;
         }
 
-        // Indexes without a log file are deleted too.
-        for (base, kind) in &indexes {
-            found.has_transaction_index |= *kind == FileKind::TransactionIndex;
-            if !found.logs.contains_key(base) {
+        found.match_indexes(dir, &indexes)?;
+        Ok(Some(found))
+    }
+
+    /// Notes the segments that have both an offset index and a time index. Deletes indexes without a log file.
+    fn match_indexes(&mut self, dir: &Dir, indexes: &BTreeSet<(Offset, FileKind)>) -> Result<(), LogError> {
+        for (base, kind) in indexes {
+            self.has_transaction_index |= *kind == FileKind::TransactionIndex;
+            if !self.logs.contains_key(base) {
                 dir.remove(&dir.file(*base, *kind))?;
             } else if indexes.contains(&(*base, FileKind::OffsetIndex))
                 && indexes.contains(&(*base, FileKind::TimeIndex))
             {
-                found.indexed.insert(*base);
+                self.indexed.insert(*base);
             }
         }
-        Ok(Some(found))
+        Ok(())
     }
 
     /// Replaces segments by a cleaned one (see [`Log::install_cleaned`]).

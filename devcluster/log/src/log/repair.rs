@@ -43,7 +43,7 @@ impl Log {
     ) -> Result<Vec<PathBuf>, LogError> {
         let mut repaired = Vec::new();
         for (base, size) in segments {
-            let segment = Segment::sealed(*base, *base, *size, self.seen.wall_ms);
+            let segment = Segment::sealed(*base, *base, *size, self.last_used.wall_ms);
             let (changed, last) = segment.repair_indexes(&self.dir, self.config.index_interval_bytes)?;
             repaired.extend(changed.into_iter().map(|kind| self.dir.file(*base, kind)));
             let epochs = last

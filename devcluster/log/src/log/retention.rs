@@ -12,7 +12,7 @@ impl Log {
     /// segments below the high watermark are removed. If the active segment is removed, an empty one replaces it. The
     /// files are renamed to `.deleted`, and later calls delete them after a delay.
     pub fn retain(&mut self, high_watermark: Offset, now: Now) -> Result<Vec<DeletedSegment>, LogError> {
-        self.seen = now;
+        self.last_used = now;
         self.reap(now)?;
         self.high_watermark = high_watermark;
         self.producers.forget_ended_below(high_watermark);
@@ -73,7 +73,7 @@ impl Log {
         let deleted = DeletedSegment { base_offset: first.base, bytes: first.size() };
         self.schedule_deletion(deleted.base_offset, now)?;
         self.segments.remove(0);
-        self.names += 1;
+        self.name_changes += 1;
         self.changed = true;
         // The cache may still contain their batches, but these are now below the log start offset.
         Ok(deleted)
@@ -85,7 +85,7 @@ impl Log {
         while self.snapshots.len() > 1 && self.snapshots[0] < first {
             self.dir.remove_later(&self.dir.file(self.snapshots[0], FileKind::ProducerSnapshot))?;
             self.snapshots.remove(0);
-            self.names += 1;
+            self.name_changes += 1;
         }
         Ok(())
     }

@@ -17,43 +17,54 @@ impl Log {
             return self.truncate_fully_and_start_at(offset);
         }
 
-        let mut epochs_end = offset;
-        if offset < self.end {
-            self.forget_after_truncation(offset);
-            let keep = self.segment_of(offset) + 1;
-            if self.segments.len() > keep {
-                // Segments are deleted from the end, and durably before the last one is truncated. Otherwise a crash
-                // could leave a gap between segments.
-                while self.segments.len() > keep {
-                    self.remove_last_segment()?;
-                }
-                self.dir.sync()?;
-            }
-
-            let interval = self.config.index_interval_bytes;
-            let active = self.segments.last_mut().expect("a log has at least one segment");
-            // The next flush must include the truncated file, even if a new segment starts at this offset.
-            self.recovery_point = self.recovery_point.min(active.base);
-            active.truncate(&self.dir, offset, interval)?;
-            self.end = active.next;
-            if self.end < self.start && self.start <= offset {
-                // The log start offset was inside the removed batch. Deleted records must not reappear, so the log
-                // restarts at that offset.
-                return self.truncate_fully_and_start_at(self.start);
-            }
-
-            self.start = self.start.min(self.end);
-            self.drop_snapshots_above(self.end)?;
-            self.rebuild_producers(self.end)?;
-            epochs_end = self.end;
+        if offset >= self.end {
+            self.truncate_epochs(offset);
+            return Ok(());
         }
 
-        // The next flush updates the file. It may be outdated until then: opening the log removes epochs after the log
-        // end offset, and recovery restores the epochs from all batches after the recovery point.
-        if self.epochs.truncate_from_end(epochs_end) {
+        self.forget_after_truncation(offset);
+        self.truncate_segments(offset)?;
+        let start_was_in_removed_batch = self.end < self.start && self.start <= offset;
+        if start_was_in_removed_batch {
+            // Deleted records must not reappear, so the log restarts at its start offset.
+            return self.truncate_fully_and_start_at(self.start);
+        }
+
+        self.start = self.start.min(self.end);
+        self.drop_snapshots_above(self.end)?;
+        self.rebuild_producers(self.end)?;
+        self.truncate_epochs(self.end);
+        Ok(())
+    }
+
+    /// Deletes the segments after the one with this offset, truncates that one, and sets the log end offset.
+    fn truncate_segments(&mut self, offset: Offset) -> Result<(), LogError> {
+        let keep = self.segment_of(offset) + 1;
+        if self.segments.len() > keep {
+            // Segments are deleted from the end, and durably before the last one is truncated. Otherwise a crash could
+            // leave a gap between segments.
+            while self.segments.len() > keep {
+                self.remove_last_segment()?;
+            }
+            self.dir.sync()?;
+        }
+
+        let active = self.segments.last_mut().expect("a log has at least one segment");
+        // The next flush must include the truncated file, even if a new segment starts at this offset.
+        self.recovery_point = self.recovery_point.min(active.base);
+        active.truncate(&self.dir, offset, self.config.index_interval_bytes)?;
+        self.end = active.next;
+        Ok(())
+    }
+
+    /// Removes the epochs that start at or after an offset.
+    ///
+    /// The next flush updates the file. It may be outdated until then: opening the log removes epochs after the log end
+    /// offset, and recovery restores the epochs from all batches after the recovery point.
+    fn truncate_epochs(&mut self, offset: Offset) {
+        if self.epochs.truncate_from_end(offset) {
             self.epochs_file.changed();
         }
-        Ok(())
     }
 
     /// Removes all records. The log restarts at an offset, which may be higher or lower than before.
@@ -67,18 +78,18 @@ impl Log {
             if let Err(error) = self.remove_last_segment() {
                 // A log always needs a segment. The failed one could not be deleted.
                 if self.segments.is_empty() {
-                    self.segments.push(Segment::new(self.end, self.seen.wall_ms));
+                    self.segments.push(Segment::new(self.end, self.last_used.wall_ms));
                 }
                 return Err(error);
             }
         }
         let gone = self.dir.sync();
-        let mut segment = Segment::new(offset, self.seen.wall_ms);
+        let mut segment = Segment::new(offset, self.last_used.wall_ms);
         let created = gone.and_then(|()| segment.create(&self.dir)).and_then(|()| self.dir.sync());
         self.segments.push(segment);
         (self.start, self.end) = (offset, offset);
         self.recovery_point = offset;
-        self.names += 1;
+        self.name_changes += 1;
         self.drop_snapshots_above(Offset(-1))?;
         self.producers = Default::default();
         if self.epochs.clear() {
@@ -121,7 +132,7 @@ impl Log {
             self.dir.remove(&self.dir.file(last.base, kind))?;
         }
         self.segments.pop();
-        self.names += 1;
+        self.name_changes += 1;
         if let Some(last) = self.segments.last() {
             self.end = last.next;
         }
@@ -133,7 +144,7 @@ impl Log {
         while let Some(newest) = self.snapshots.last().copied().filter(|newest| *newest > offset) {
             self.dir.remove(&self.dir.file(newest, FileKind::ProducerSnapshot))?;
             self.snapshots.pop();
-            self.names += 1;
+            self.name_changes += 1;
         }
         Ok(())
     }
