@@ -12,16 +12,7 @@ use crate::state::{Follower, Resigned, State, Unattached};
 impl Raft {
     /// Enters the first state (Kafka: `QuorumState.initialize`).
     pub(crate) fn start(&mut self, stored: Election) {
-        if let Some(snapshot) = self.log.latest_snapshot() {
-            // Snapshots are durable before they are announced, but records may not be. After a crash, the log can
-            // therefore end before the snapshot, or contain outdated records again.
-            if !self.log.agrees_with(snapshot) {
-                self.log.restart(snapshot);
-                self.voter_history.truncate(snapshot.end);
-                self.emit(Output::RestartLog { snapshot });
-            }
-            self.raise_high_watermark(snapshot.end);
-        }
+        self.start_from_snapshot();
 
         // If the log has a later epoch than the quorum-state file, the file is outdated, and so are its vote and
         // leader.
@@ -31,11 +22,12 @@ impl Raft {
         } else {
             stored
         };
+        // The node stays unattached unless it had one of the roles below.
         self.state = State::Unattached(self.first_unattached(election));
         self.request_flush();
 
         let own = self.own_key();
-        let votes_for_itself = election.voted.is_some_and(|voted| voted.matches(own));
+        let was_candidate = election.voted.is_some_and(|voted| voted.matches(own));
         match election.leader {
             // A leader does not resume after a restart. It resigns, and tells the other voters.
             Some(leader) if leader == own.id => {
@@ -46,10 +38,11 @@ impl Raft {
                     unacknowledged: self.voters().others(own.id).collect(),
                 });
             }
+            // A follower resumes if it knows the address of its leader.
             Some(leader) if !self.endpoints(leader).is_empty() => {
                 self.state = State::Follower(self.first_follower(election, leader));
             }
-            _ if votes_for_itself && self.may_be_elected() => {
+            _ if was_candidate && self.may_be_elected() => {
                 return self.restart_as_candidate(election.epoch);
             }
             _ => {}
@@ -60,6 +53,19 @@ impl Raft {
             // A single voter needs no other votes, so it starts its election at once.
             self.become_prospective();
         }
+    }
+
+    /// Aligns the log with the latest snapshot, if there is one, and marks the records in the snapshot as committed.
+    fn start_from_snapshot(&mut self) {
+        let Some(snapshot) = self.log.latest_snapshot() else { return };
+        // Snapshots are durable before they are announced, but records may not be. After a crash, the log can therefore
+        // end before the snapshot, or contain outdated records again.
+        if !self.log.agrees_with(snapshot) {
+            self.log.restart(snapshot);
+            self.voter_history.truncate(snapshot.end);
+            self.emit(Output::RestartLog { snapshot });
+        }
+        self.raise_high_watermark(snapshot.end);
     }
 
     fn first_unattached(&mut self, election: Election) -> Unattached {

@@ -25,6 +25,7 @@ impl Raft {
             Some(Refusal::SnapshotNotFound | Refusal::PositionOutOfRange) => Piece::Misplaced,
             Some(_) => return false,
         };
+        let append = Output::AppendSnapshot { call, snapshot: asked, position: download.written };
         match piece {
             Piece::Empty => return false,
             Piece::Misplaced => {
@@ -32,20 +33,17 @@ impl Raft {
                 self.emit(Output::DropSnapshot { snapshot: asked });
                 return false;
             }
-            Piece::More | Piece::Last => {
-                let position = download.written;
-                // If more parts follow, the download is set again below with its new position.
+            Piece::More => {
+                follower.download = Some(Download { written: download.written + response.bytes, ..download });
+                self.emit(append);
+            }
+            Piece::Last => {
                 follower.download = None;
-                self.emit(Output::AppendSnapshot { call, snapshot: asked, position });
+                self.emit(append);
+                self.install(Snapshot { id: asked, size: response.size });
             }
         }
 
-        if piece == Piece::Last {
-            self.install(Snapshot { id: asked, size: response.size });
-        } else if let State::Follower(follower) = &mut self.state {
-            let written = download.written + response.bytes;
-            follower.download = Some(Download { written, ..download });
-        }
         self.postpone_election();
         true
     }

@@ -13,13 +13,13 @@ use crate::raft::Raft;
 use crate::rpc::{Head, Refusal, Response};
 use crate::state::State;
 
-/// Remaining work after the common part of a response was processed.
+/// Treatment of the body of a response after its common part was processed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Rest {
-    /// Process the body, which may still contain an error.
-    Read,
-    /// Nothing. The peer gets its next request after a backoff.
-    Nothing,
+enum Body {
+    /// The body is processed. It may still contain an error.
+    Process,
+    /// The body is ignored. The peer gets its next request after a backoff.
+    Ignore,
 }
 
 impl Raft {
@@ -33,8 +33,8 @@ impl Raft {
     ) {
         let generation = self.calls.generation();
         let is_useful = match self.read_head(peer, response.head()) {
-            Rest::Nothing => false,
-            Rest::Read => match (pending, response) {
+            Body::Ignore => false,
+            Body::Process => match (pending, response) {
                 (PendingRequest::Vote { pre_vote }, Response::Vote(response)) => {
                     self.on_vote_response(peer, pre_vote, &response)
                 }
@@ -84,41 +84,46 @@ impl Raft {
 
     /// Adopts the epoch and the leader of the response (Kafka: `maybeHandleCommonResponse`). Returns whether its body must
     /// still be processed. An invalid request or an inconsistent leader is fatal.
-    fn read_head(&mut self, peer: NodeId, head: &Head) -> Rest {
+    fn read_head(&mut self, peer: NodeId, head: &Head) -> Body {
         let epoch = head.epoch;
         let own_epoch = self.state.epoch();
         if head.error == Some(Refusal::InvalidRequest) {
             self.fail(format!("a peer rejected a request of epoch {own_epoch} as invalid"));
-            return Rest::Nothing;
+            return Body::Ignore;
         }
 
-        // Responses with a top-level error contain no leader and no epoch. The other two come from an earlier epoch.
-        if head.error.is_some_and(Refusal::is_top_level)
-            || epoch < own_epoch
-            || head.error == Some(Refusal::UnknownLeaderEpoch)
-        {
-            return Rest::Nothing;
+        // Responses with a top-level error contain no leader and no epoch.
+        let lacks_epoch = head.error.is_some_and(Refusal::is_top_level);
+        let is_peer_behind = epoch < own_epoch || head.error == Some(Refusal::UnknownLeaderEpoch);
+        if lacks_epoch || is_peer_behind {
+            return Body::Ignore;
         }
 
         if !self.is_consistent_leader(head.leader, epoch) {
             // After a disk was replaced, the others may still name its previous owner, which had the same node id.
             if head.leader == Some(self.config.node_id) && !self.is_voter() {
-                return Rest::Nothing;
+                return Body::Ignore;
             }
             let leader = head.leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
             self.fail(format!("a peer reported an inconsistent leader of epoch {epoch}: {leader}"));
-            return Rest::Nothing;
+            return Body::Ignore;
         }
 
         self.follow_message(head.leader, epoch, head.endpoints.clone());
         match head.error {
-            Some(Refusal::NotLeaderOrFollower) => self.suspect_resigned_leader(peer),
-            Some(Refusal::FencedLeaderEpoch | Refusal::BrokerNotAvailable | Refusal::InvalidVoterKey) => {}
+            None => Body::Process,
+            Some(Refusal::NotLeaderOrFollower) => {
+                self.suspect_resigned_leader(peer);
+                Body::Ignore
+            }
+            Some(Refusal::FencedLeaderEpoch | Refusal::BrokerNotAvailable | Refusal::InvalidVoterKey) => {
+                Body::Ignore
+            }
             // The error concerns a request of the epoch that this node has just left.
-            _ if epoch > own_epoch && head.error.is_some() => {}
-            _ => return Rest::Read,
+            Some(_) if epoch > own_epoch => Body::Ignore,
+            // Other errors are handled with the body, by the code for the API.
+            Some(_) => Body::Process,
         }
-        Rest::Nothing
     }
 
     /// Treats a leader that responds NOT_LEADER_OR_FOLLOWER like a lost connection, because it has resigned or
