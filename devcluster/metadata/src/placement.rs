@@ -45,7 +45,7 @@ pub enum PlacementError {
 #[derive(Debug)]
 struct BrokerRotation {
     brokers: Vec<NodeId>,
-    epoch: usize,
+    partition_number: usize,
     index: usize,
     offset: usize,
 }
@@ -54,17 +54,17 @@ impl BrokerRotation {
     fn new(mut brokers: Vec<NodeId>, rng: &mut ChaCha8Rng) -> Self {
         brokers.sort_unstable();
         let offset = below(rng, brokers.len());
-        Self { brokers, epoch: 0, index: 0, offset }
+        Self { brokers, partition_number: 0, index: 0, offset }
     }
 
-    /// Returns the next broker for the partition with number `epoch`. Each broker is returned at most once per
+    /// Returns the next broker for the partition with this number. Each broker is returned at most once per
     /// partition.
-    fn next(&mut self, epoch: usize) -> Option<NodeId> {
+    fn next(&mut self, partition_number: usize) -> Option<NodeId> {
         if self.brokers.is_empty() {
             return None;
         }
-        if self.epoch != epoch {
-            self.epoch = epoch;
+        if self.partition_number != partition_number {
+            self.partition_number = partition_number;
             self.index = 0;
             self.offset = (self.offset + 1) % self.brokers.len();
         }
@@ -87,10 +87,11 @@ struct Rack {
 #[derive(Debug)]
 pub struct Placer {
     racks: Vec<Rack>,
-    offset: usize,
+    /// Index of the rack with which the next partition starts.
+    first_rack: usize,
     /// Number of the current partition, starting at 1. Each rotation stores the number of the last partition that used
     /// it.
-    epoch: usize,
+    partition_number: usize,
     brokers: usize,
     unfenced: usize,
     since_shuffle: usize,
@@ -113,8 +114,15 @@ impl Placer {
                 fenced: BrokerRotation::new(fenced, rng),
             })
             .collect();
-        let offset = below(rng, racks.len());
-        Self { racks, offset, epoch: 0, brokers: unfenced + fenced, unfenced, since_shuffle: 0 }
+        let first_rack = below(rng, racks.len());
+        Self {
+            racks,
+            first_rack,
+            partition_number: 0,
+            brokers: unfenced + fenced,
+            unfenced,
+            since_shuffle: 0,
+        }
     }
 
     /// Places `partitions` partitions with `replicas` replicas each. The first replica is the leader.
@@ -143,43 +151,55 @@ impl Placer {
         if self.since_shuffle == self.unfenced && self.unfenced > 1 {
             self.shuffle(rng);
         }
-        // In a new epoch, the racks offer all their brokers again, each of them once.
-        self.epoch += 1;
+        // For each new partition, the racks offer all their brokers again, each of them once.
+        self.partition_number += 1;
 
-        let rack_count = self.racks.len();
         let mut placed = Vec::with_capacity(replicas);
-        let mut leader_rack = None;
-        for rack in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
-            if let Some(leader) = self.racks[rack].unfenced.next(self.epoch) {
-                placed.push(leader);
-                leader_rack = Some(rack);
-                break;
-            }
-        }
+        let leader_rack = self.place_leader(&mut placed);
+        self.place_followers(&mut placed, replicas, leader_rack);
 
-        // The leader's rack already has a replica, so the first round of the followers skips it.
-        let mut rack = self.offset;
-        let mut skip_leader_rack = true;
-        let mut exhausted_in_a_row = 0;
-        while placed.len() < replicas && exhausted_in_a_row <= rack_count {
-            if skip_leader_rack && Some(rack) == leader_rack {
-                skip_leader_rack = false;
-            } else {
-                let Rack { unfenced, fenced } = &mut self.racks[rack];
-                match unfenced.next(self.epoch).or_else(|| fenced.next(self.epoch)) {
-                    Some(broker) => {
-                        placed.push(broker);
-                        exhausted_in_a_row = 0;
-                    }
-                    None => exhausted_in_a_row += 1,
-                }
-            }
-            rack = (rack + 1) % rack_count;
-        }
-
-        self.offset = (self.offset + 1) % rack_count;
+        self.first_rack = (self.first_rack + 1) % self.racks.len();
         self.since_shuffle += 1;
         placed
+    }
+
+    /// Adds an unfenced broker of the first rack in turn that has one. Returns the index of this rack.
+    fn place_leader(&mut self, placed: &mut Vec<NodeId>) -> Option<usize> {
+        for step in 0..self.racks.len() {
+            let rack = (self.first_rack + step) % self.racks.len();
+            if let Some(leader) = self.racks[rack].unfenced.next(self.partition_number) {
+                placed.push(leader);
+                return Some(rack);
+            }
+        }
+        None
+    }
+
+    /// Adds one broker of each rack in turn, until there are `replicas` or no rack has a broker left. A rack offers its
+    /// unfenced brokers first.
+    fn place_followers(&mut self, placed: &mut Vec<NodeId>, replicas: usize, leader_rack: Option<usize>) {
+        let rack_count = self.racks.len();
+        let mut exhausted_in_a_row = 0;
+        for step in 0.. {
+            if placed.len() >= replicas || exhausted_in_a_row > rack_count {
+                break;
+            }
+            let rack = (self.first_rack + step) % rack_count;
+            // The leader is the replica of its rack in the first round.
+            let is_first_round = step < rack_count;
+            if is_first_round && Some(rack) == leader_rack {
+                continue;
+            }
+
+            let Rack { unfenced, fenced } = &mut self.racks[rack];
+            match unfenced.next(self.partition_number).or_else(|| fenced.next(self.partition_number)) {
+                Some(broker) => {
+                    placed.push(broker);
+                    exhausted_in_a_row = 0;
+                }
+                None => exhausted_in_a_row += 1,
+            }
+        }
     }
 
     fn shuffle(&mut self, rng: &mut ChaCha8Rng) {

@@ -57,16 +57,32 @@ pub fn validate_topic(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
 /// The first unknown key or invalid value.
 pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> Result<(), InvalidValue> {
     for (name, value) in values {
-        let key = GROUP_KEYS.iter().find(|key| key.name == name);
-        check(
-            key.ok_or_else(|| InvalidValue::because(format!("Unknown group config name: {name}")))?,
-            value,
-        )?;
+        let unknown = || InvalidValue::because(format!("Unknown group config name: {name}"));
+        check(GROUP_KEYS.iter().find(|key| key.name == name).ok_or_else(unknown)?, value)?;
     }
 
-    let group_value = |name: &str| values.get(name).and_then(|value| value.trim().parse::<i64>().ok());
+    check_group_limits(values, scope)?;
+    check_heartbeat_intervals(values, scope)?;
+
+    let tags: Vec<&str> =
+        list(values.get("streams.rack.aware.assignment.tags").map_or("", String::as_str)).collect();
+    let has_duplicate = tags.iter().enumerate().any(|(index, tag)| tags[..index].contains(tag));
+    if has_duplicate {
+        let reason = "streams.rack.aware.assignment.tags must not contain duplicate tag keys.";
+        return Err(InvalidValue::because(reason));
+    }
+    if values.get("errors.deadletterqueue.topic.name").is_some_and(|topic| topic.starts_with("__")) {
+        let reason = "errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'";
+        return Err(InvalidValue::because(reason));
+    }
+    Ok(())
+}
+
+/// Checks the numeric configs of a group against their limits in the broker configs.
+fn check_group_limits(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> Result<(), InvalidValue> {
     for name in BOUNDED {
-        let Some(value) = group_value(name) else { continue };
+        let Some(value) = number(values, name) else { continue };
+        // For example, the minimum of `consumer.session.timeout.ms` is `group.consumer.min.session.timeout.ms`.
         let (protocol, rest) = name.split_once('.').unwrap_or((name, ""));
         let min = scope.broker_i64(&format!("group.{protocol}.min.{rest}"));
         let max = scope.broker_i64(&format!("group.{protocol}.max.{rest}"));
@@ -77,35 +93,37 @@ pub fn validate_group(values: &BTreeMap<String, String>, scope: &Scope<'_>) -> R
     }
 
     let max_standbys = scope.broker_i64("group.streams.max.standby.replicas");
-    if group_value("streams.num.standby.replicas").is_some_and(|value| value > max_standbys) {
+    if number(values, "streams.num.standby.replicas").is_some_and(|value| value > max_standbys) {
         let reason = format!("streams.num.standby.replicas must be less than or equal to {max_standbys}");
         return Err(InvalidValue::because(reason));
     }
+    Ok(())
+}
 
+/// Checks that the heartbeat interval of each protocol is below its session timeout.
+fn check_heartbeat_intervals(
+    values: &BTreeMap<String, String>,
+    scope: &Scope<'_>,
+) -> Result<(), InvalidValue> {
     for protocol in ["consumer", "share", "streams"] {
         let session = format!("{protocol}.session.timeout.ms");
         let heartbeat = format!("{protocol}.heartbeat.interval.ms");
-        if group_value(&session).is_none() && group_value(&heartbeat).is_none() {
+        if number(values, &session).is_none() && number(values, &heartbeat).is_none() {
             continue;
         }
+        // If the group sets only one of the two, the other has the value of the broker.
         let effective =
-            |name: &str| group_value(name).unwrap_or_else(|| scope.broker_i64(&format!("group.{name}")));
+            |name: &str| number(values, name).unwrap_or_else(|| scope.broker_i64(&format!("group.{name}")));
         if effective(&session) <= effective(&heartbeat) {
             return Err(InvalidValue::because(format!("{session} must be greater than {heartbeat}")));
         }
     }
-
-    let tags: Vec<&str> =
-        list(values.get("streams.rack.aware.assignment.tags").map_or("", String::as_str)).collect();
-    if tags.iter().enumerate().any(|(index, tag)| tags[..index].contains(tag)) {
-        let reason = "streams.rack.aware.assignment.tags must not contain duplicate tag keys.";
-        return Err(InvalidValue::because(reason));
-    }
-    if values.get("errors.deadletterqueue.topic.name").is_some_and(|topic| topic.starts_with("__")) {
-        let reason = "errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'";
-        return Err(InvalidValue::because(reason));
-    }
     Ok(())
+}
+
+/// Returns the value of a config if it is set and is an integer.
+fn number(values: &BTreeMap<String, String>, name: &str) -> Option<i64> {
+    values.get(name)?.trim().parse().ok()
 }
 
 /// Group keys with a minimum and a maximum in the broker configs. For example, `consumer.session.timeout.ms` is limited

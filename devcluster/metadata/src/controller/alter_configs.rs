@@ -175,47 +175,34 @@ impl Controller {
         changes: &Changes,
     ) -> Result<Vec<MetadataRecord>, Refusal> {
         let current = self.image.configs().resource(kind, name).cloned().unwrap_or_default();
-        let mut wanted = current.clone();
-        for (key, value) in changes {
-            match value {
-                Some(value) => {
-                    check_length(key, value)?;
-                    wanted.insert(key.clone(), value.clone());
-                }
-                None => {
-                    wanted.remove(key);
-                }
-            }
-        }
+        let wanted = with_changes(&current, changes)?;
 
         // As in Kafka, a missing topic is reported only if the values are valid.
-        match self.check_resource(kind, name) {
-            Err(refusal) if refusal.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Err(refusal),
-            topic_exists => {
-                self.validate(kind, name, (&current, &wanted), changes)?;
-                topic_exists?;
-            }
+        let missing_topic = match self.check_resource(kind, name) {
+            Ok(()) => None,
+            Err(refusal) if refusal.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => Some(refusal),
+            Err(refusal) => return Err(refusal),
+        };
+        self.validate(kind, name, (&current, &wanted), changes)?;
+        if let Some(refusal) = missing_topic {
+            return Err(refusal);
         }
 
-        // Records for brokers are written even if the value is unchanged, because they make the broker reload its key
-        // stores.
-        let is_unchanged = |key: &String, value: &Option<String>| current.get(key) == value.as_ref();
-        let changed =
-            changes.iter().filter(|(key, value)| kind == ResourceType::Broker || !is_unchanged(key, value));
-        let mut records: Vec<MetadataRecord> = changed
-            .map(|(key, value)| {
-                ConfigRecord {
+        let mut records: Vec<MetadataRecord> = Vec::new();
+        for (key, value) in changes {
+            // A broker gets a record even for an unchanged value, because that makes it reload its key stores.
+            if kind == ResourceType::Broker || current.get(key) != value.as_ref() {
+                let record = ConfigRecord {
                     resource_type: kind.to_wire(),
                     resource_name: name.to_owned(),
                     name: key.clone(),
                     value: value.clone(),
-                }
-                .into()
-            })
-            .collect();
+                };
+                records.push(record.into());
+            }
+        }
 
-        let min_isr_changed =
-            changes.get(MIN_ISR).is_some_and(|value| !is_unchanged(&MIN_ISR.to_owned(), value));
+        let min_isr_changed = current.get(MIN_ISR) != wanted.get(MIN_ISR);
         if min_isr_changed && self.image.elr_enabled() {
             // The set of eligible leader replicas depends on this minimum, so it is cleared. An empty name means all topics.
             let topic_name = if kind == ResourceType::Topic { name.to_owned() } else { String::new() };
@@ -305,6 +292,23 @@ impl Controller {
             _ => Ok(()),
         }
     }
+}
+
+/// Returns the configs of a resource after the changes. Rejects values that are too long.
+fn with_changes(
+    current: &BTreeMap<String, String>,
+    changes: &Changes,
+) -> Result<BTreeMap<String, String>, Refusal> {
+    let mut configs = current.clone();
+    for (key, value) in changes {
+        if let Some(value) = value {
+            check_length(key, value)?;
+            configs.insert(key.clone(), value.clone());
+        } else {
+            configs.remove(key);
+        }
+    }
+    Ok(configs)
 }
 
 fn count(resources: impl Iterator<Item = Resource>) -> BTreeMap<Resource, usize> {

@@ -12,7 +12,7 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::create_topics_request::CreatableTopic;
 use kr_wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
 use kr_wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
-use kr_wire::metadata_records::{ConfigRecord, MetadataRecord, TopicRecord};
+use kr_wire::metadata_records::{ConfigRecord, MetadataRecord, PartitionRecord, TopicRecord};
 
 use super::outcome::text;
 use super::{Call, Controller, MAX_RECORDS, MutationBudget, Outcome};
@@ -116,26 +116,8 @@ impl Controller {
         };
 
         let id = TopicId(chance::uuid(&mut self.rng));
-        let mut partitions = Vec::with_capacity(assignments.len());
         let replication_factor = assignments.first().map_or(0, Vec::len);
-        for (index, replicas) in (0..).zip(assignments) {
-            if !topic.assignments.is_empty() {
-                self.check_assignment(&replicas, Some(replication_factor))?;
-            }
-            let isr = self.active_of(&replicas);
-            if isr.is_empty() {
-                let code = if topic.assignments.is_empty() {
-                    ErrorCode::INVALID_REPLICATION_FACTOR
-                } else {
-                    ErrorCode::INVALID_REPLICA_ASSIGNMENT
-                };
-                return Err(Refusal::new(
-                    code,
-                    format!("all brokers of partition {index} are fenced or shutting down"),
-                ));
-            }
-            partitions.push(self.new_partition(id, index, replicas, isr));
-        }
+        let partitions = self.partition_records(topic, id, assignments)?;
 
         pending.budget.spend(partitions.len())?;
         pending.records.push(TopicRecord { name: name.to_owned(), topic_id: id }.into());
@@ -158,6 +140,37 @@ impl Controller {
             .with_num_partitions(count)
             .with_replication_factor(i16::try_from(replication_factor).unwrap_or(i16::MAX))
             .with_configs(Some(self.creatable_configs(&configs, pending))))
+    }
+
+    /// Returns the records of a new topic's partitions. Checks the replicas if the request has chosen them. Each
+    /// partition needs a replica on an active broker.
+    fn partition_records(
+        &self,
+        topic: &CreatableTopic,
+        id: TopicId,
+        assignments: Vec<Vec<NodeId>>,
+    ) -> Result<Vec<PartitionRecord>, Refusal> {
+        let is_manual = !topic.assignments.is_empty();
+        let replication_factor = assignments.first().map_or(0, Vec::len);
+
+        let mut partitions = Vec::with_capacity(assignments.len());
+        for (index, replicas) in (0..).zip(assignments) {
+            if is_manual {
+                self.check_assignment(&replicas, Some(replication_factor))?;
+            }
+            let isr = self.active_of(&replicas);
+            if isr.is_empty() {
+                let code = if is_manual {
+                    ErrorCode::INVALID_REPLICA_ASSIGNMENT
+                } else {
+                    ErrorCode::INVALID_REPLICATION_FACTOR
+                };
+                let message = format!("all brokers of partition {index} are fenced or shutting down");
+                return Err(Refusal::new(code, message));
+            }
+            partitions.push(self.new_partition(id, index, replicas, isr));
+        }
+        Ok(partitions)
     }
 
     fn check_name(&self, name: &str, pending: &mut PendingTopics) -> Result<(), Refusal> {

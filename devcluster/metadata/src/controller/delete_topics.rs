@@ -27,13 +27,7 @@ impl Controller {
         request: &DeleteTopicsRequest,
         mut call: Call,
     ) -> Outcome<DeleteTopicsResponse> {
-        // Requests have either a list of names or, since version 6, a list of names and ids.
-        let names = request.topic_names.iter().map(|name| (Some(name.to_string()), TopicId::ZERO));
-        let names_and_ids = request
-            .topics
-            .iter()
-            .map(|topic| (topic.name.as_ref().map(|name| name.to_string()), TopicId(topic.topic_id)));
-        let requested: Vec<TopicReference> = names.chain(names_and_ids).collect();
+        let requested = requested_topics(request);
 
         // Counting by id also finds a topic that is given once by name and once by id.
         let mut occurrences: BTreeMap<TopicId, usize> = BTreeMap::new();
@@ -48,11 +42,10 @@ impl Controller {
         for topic in &requested {
             let accepted = self.deletable(topic, call.version).and_then(|(id, name)| {
                 if occurrences.get(&id) != Some(&1) {
-                    return Err(Refusal::new(
-                        ErrorCode::INVALID_REQUEST,
-                        "the topic is named more than once",
-                    ));
+                    let message = "the topic is named more than once";
+                    return Err(Refusal::new(ErrorCode::INVALID_REQUEST, message));
                 }
+                // Each deleted partition counts against the mutation quota.
                 let partitions = self.image.topic(id).map_or(0, |topic| topic.partitions.len());
                 call.budget.spend(partitions)?;
                 Ok((id, name))
@@ -110,6 +103,16 @@ impl Controller {
         }
         Ok((topic.id, topic.name.to_string()))
     }
+}
+
+/// Returns the topics of a request, which has either a list of names or, since version 6, a list of names and ids.
+fn requested_topics(request: &DeleteTopicsRequest) -> Vec<TopicReference> {
+    let names = request.topic_names.iter().map(|name| (Some(name.to_string()), TopicId::ZERO));
+    let names_and_ids = request
+        .topics
+        .iter()
+        .map(|topic| (topic.name.as_ref().map(|name| name.to_string()), TopicId(topic.topic_id)));
+    names.chain(names_and_ids).collect()
 }
 
 fn result(name: Option<&str>, id: TopicId) -> DeletableTopicResult {

@@ -43,30 +43,25 @@ impl Controller {
         let session_end = call.now.mono + self.config.session_of(&broker);
         self.liveness.renew(id, epoch, session_end, request.current_metadata_offset);
 
-        let mut records = Vec::new();
-        if self.metadata_version() >= gate::DIRECTORIES && !request.offline_log_dirs.is_empty() {
-            let offline: Vec<DirectoryId> =
-                request.offline_log_dirs.iter().copied().map(DirectoryId).collect();
-            records = self.directories_offline(&broker, &offline);
-        }
+        let mut records = self.offline_directory_records(&broker, request);
 
         // A broker has caught up when it has applied its own registration.
         let caught_up = request.current_metadata_offset >= self.liveness.registered_at(&broker).0;
         let current = state(&broker);
-        // Both kinds of records could change the same partitions, so the state change waits for the next heartbeat.
-        let next =
-            if records.is_empty() { self.next_state(current, &broker, request, caught_up) } else { current };
+        // A state change could affect the same partitions as a failed directory, so it then waits for the next heartbeat.
+        let has_directory_failure = !records.is_empty();
+        let next = if has_directory_failure {
+            current
+        } else {
+            self.next_state(current, &broker, request, caught_up)
+        };
         if next != current {
-            records = match next {
-                State::Unfenced => self.unfence(id, epoch),
-                State::ControlledShutdown => self.start_controlled_shutdown(id, epoch),
-                State::Fenced | State::ShutdownNow if broker.fenced => Vec::new(),
-                State::Fenced | State::ShutdownNow => self.fence(id, epoch),
-            };
+            records.extend(self.state_change_records(&broker, next));
         }
 
         records.extend(self.cordon(&broker, request));
         if next == State::ControlledShutdown {
+            // The broker may stop only after all active brokers have applied these records.
             let last_record = Offset(call.next_offset.0 + records.len() as i64 - 1);
             self.liveness.set_shutdown_offset(id, last_record);
         }
@@ -76,6 +71,29 @@ impl Controller {
             .with_is_fenced(matches!(next, State::Fenced | State::ShutdownNow))
             .with_should_shut_down(next == State::ShutdownNow);
         Outcome::split(records, response)
+    }
+
+    /// Returns the records for the log directories that a heartbeat reports as failed.
+    fn offline_directory_records(
+        &self,
+        broker: &Broker,
+        request: &BrokerHeartbeatRequest,
+    ) -> Vec<MetadataRecord> {
+        if self.metadata_version() < gate::DIRECTORIES || request.offline_log_dirs.is_empty() {
+            return Vec::new();
+        }
+        let offline: Vec<DirectoryId> = request.offline_log_dirs.iter().copied().map(DirectoryId).collect();
+        self.directories_offline(broker, &offline)
+    }
+
+    /// Returns the records that move a broker to another state.
+    fn state_change_records(&self, broker: &Broker, next: State) -> Vec<MetadataRecord> {
+        match next {
+            State::Unfenced => self.unfence(broker.id, broker.epoch),
+            State::ControlledShutdown => self.start_controlled_shutdown(broker.id, broker.epoch),
+            State::Fenced | State::ShutdownNow if broker.fenced => Vec::new(),
+            State::Fenced | State::ShutdownNow => self.fence(broker.id, broker.epoch),
+        }
     }
 
     /// Returns the record that stores the cordoned log directories of a heartbeat, if they have changed (KIP-1066).

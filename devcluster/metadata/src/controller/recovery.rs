@@ -99,6 +99,21 @@ impl Recovery {
         }
     }
 
+    /// Returns the replicas that have yet to report the end of an epoch, each with that epoch.
+    fn open_questions(&self, partition: &Partition) -> Vec<(NodeId, LeaderEpoch)> {
+        partition.replicas.iter().filter_map(|id| Some((*id, self.open_question(partition, *id)?))).collect()
+    }
+
+    /// Stores the answer of a replica. The first question is for the current epoch, and so for the end of the log. Later
+    /// ones are for the end of an earlier epoch.
+    fn store_answer(&mut self, replica: NodeId, question: &OffsetForLeaderPartition, end: EpochEnd) {
+        if question.leader_epoch == question.current_leader_epoch {
+            self.logs.insert(replica, ReplicaLog { last: end, earlier: None });
+        } else if let Some(log) = self.logs.get_mut(&replica) {
+            log.earlier = Some((LeaderEpoch(question.leader_epoch), end));
+        }
+    }
+
     /// Returns the replica with the most complete log. Returns `None` while the base cannot lead, because no other
     /// replica is known to have had all committed records.
     fn most_complete(&self, partition: &Partition, can_lead: impl Fn(NodeId) -> bool) -> Option<NodeId> {
@@ -189,6 +204,7 @@ impl Controller {
     ) {
         let Self { image, recoveries, .. } = self;
         let Some(query) = recoveries.queries.remove(&broker) else { return };
+        // Questions that stay open are repeated soon. A useful answer is checked at once.
         recoveries.next_check = recoveries.next_check.min(now + RETRY);
         // If the broker has restarted since the query, its logs may have changed.
         if image.broker(broker).is_none_or(|registered| registered.epoch != query.broker_epoch) {
@@ -199,26 +215,19 @@ impl Controller {
             let Some(topic) = image.topic_by_name(&result.topic) else { continue };
             for answer in result.partitions.iter().filter(|answer| answer.error_code == 0) {
                 let key = (topic.id, PartitionId(answer.partition));
-                // An answer is outdated if the leader epoch has changed since the question.
-                let current_epoch = topic.partitions.get(&key.1).map(|partition| partition.leader_epoch.0);
-                let question = query
-                    .questions
-                    .get(&key)
-                    .filter(|question| Some(question.current_leader_epoch) == current_epoch);
-                let (Some(question), Some(recovery)) = (question, recoveries.partitions.get_mut(&key)) else {
+                let Some(question) = query.questions.get(&key) else { continue };
+                let Some(recovery) = recoveries.partitions.get_mut(&key) else { continue };
+                let Some(partition) = topic.partitions.get(&PartitionId(answer.partition)) else { continue };
+                let is_outdated = partition.leader_epoch.0 != question.current_leader_epoch;
+                if is_outdated {
                     continue;
-                };
+                }
 
                 let end = EpochEnd {
                     epoch: LeaderEpoch::from_wire(answer.leader_epoch),
                     end: Offset(answer.end_offset),
                 };
-                // The first question is for the end of the log, and later ones are for the end of an earlier epoch.
-                if question.leader_epoch == question.current_leader_epoch {
-                    recovery.logs.insert(broker, ReplicaLog { last: end, earlier: None });
-                } else if let Some(log) = recovery.logs.get_mut(&broker) {
-                    log.earlier = Some((LeaderEpoch(question.leader_epoch), end));
-                }
+                recovery.store_answer(broker, question, end);
                 recoveries.next_check = now;
             }
         }
@@ -226,28 +235,21 @@ impl Controller {
 
     /// Elects the leaders of partitions that wait for no more replicas, and prepares the queries for the others.
     pub(super) fn recover_partitions(&mut self, now: Mono) -> Vec<MetadataRecord> {
-        let Self { image, recoveries, .. } = self;
-        recoveries.next_check = now + CHECK_INTERVAL;
-        // Starts the clock of new recoveries, and drops those of deleted partitions.
-        recoveries.partitions.retain(|(topic, index), recovery| {
+        self.recoveries.next_check = now + CHECK_INTERVAL;
+        self.recoveries.partitions.retain(|(topic, index), _| self.image.partition(*topic, *index).is_some());
+        for recovery in self.recoveries.partitions.values_mut() {
             recovery.began.get_or_insert(now);
-            image.partition(*topic, *index).is_some()
-        });
+        }
 
         let mut records = Vec::new();
-        let mut questions: BTreeMap<NodeId, BTreeMap<PartitionKey, OffsetForLeaderPartition>> =
+        let mut questions_by_broker: BTreeMap<NodeId, BTreeMap<PartitionKey, OffsetForLeaderPartition>> =
             BTreeMap::new();
         for (key, recovery) in &self.recoveries.partitions {
             let (topic_id, index) = *key;
             let Some(topic) = self.image.topic(topic_id) else { continue };
             let Some(partition) = topic.partitions.get(&index) else { continue };
             let can_lead = |id: NodeId| self.image.can_lead(partition, id);
-            // Replicas that have yet to report the end of an epoch, with that epoch.
-            let unanswered: Vec<(NodeId, LeaderEpoch)> = partition
-                .replicas
-                .iter()
-                .filter_map(|id| Some((*id, recovery.open_question(partition, *id)?)))
-                .collect();
+            let unanswered = recovery.open_questions(partition);
 
             let waited = now - recovery.began.unwrap_or(now);
             let is_waiting = unanswered.iter().any(|(id, _)| self.waits_for(partition, *id, waited, now));
@@ -265,11 +267,13 @@ impl Controller {
                     .with_partition(index.0)
                     .with_current_leader_epoch(partition.leader_epoch.0)
                     .with_leader_epoch(epoch.0);
-                questions.entry(id).or_default().insert(*key, question);
+                questions_by_broker.entry(id).or_default().insert(*key, question);
             }
         }
 
-        questions.into_iter().for_each(|(broker, questions)| self.query(broker, questions));
+        for (broker, questions) in questions_by_broker {
+            self.query(broker, questions);
+        }
         records
     }
 

@@ -14,9 +14,11 @@ use kr_wire::metadata_records::{
     Endpoint, FeatureRange, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord,
     UnregisterBrokerRecord, UnregisterControllerRecord,
 };
+use kr_wire::time::Mono;
 
 use super::leadership::BrokerEvent;
 use super::{Call, Controller, Outcome};
+use crate::image::Broker;
 use crate::refusal::Refusal;
 
 impl Controller {
@@ -56,16 +58,7 @@ impl Controller {
         let existing = self.image.broker(id);
         let same_process = existing.filter(|broker| broker.incarnation == request.incarnation_id);
         let previous_process = if same_process.is_none() { existing } else { None };
-        // With hints enabled, a new process means that an old one without heartbeats has ended. After a restart of the
-        // whole cluster, brokers therefore do not have to wait until the old sessions expire.
-        let is_presumed_gone = |other: BrokerEpoch| {
-            self.config.lost_grace.is_some() && self.liveness.awaits_first_heartbeat(id, other)
-        };
-        if let Some(previous) = previous_process
-            && !previous.fenced
-            && self.liveness.is_alive(id, previous.epoch, call.now.mono)
-            && !is_presumed_gone(previous.epoch)
-        {
+        if previous_process.is_some_and(|previous| self.is_still_running(previous, call.now.mono)) {
             return Err(ErrorCode::DUPLICATE_BROKER_REGISTRATION.into());
         }
         if request.is_migrating_zk_broker {
@@ -82,12 +75,6 @@ impl Controller {
             records = self.broker_restarted(id, was_clean_shutdown);
         }
 
-        let version = self.metadata_version();
-        let mut log_dirs: Vec<DirectoryId> = request.log_dirs.iter().copied().map(DirectoryId).collect();
-        log_dirs.sort_unstable();
-        if version < gate::DIRECTORIES {
-            log_dirs.clear();
-        }
         let record = RegisterBrokerRecord {
             broker_id: id,
             is_migrating_zk_broker: false,
@@ -98,7 +85,7 @@ impl Controller {
             rack: request.rack.as_ref().map(ToString::to_string),
             fenced: same_process.is_none_or(|broker| broker.fenced),
             in_controlled_shutdown: same_process.is_some_and(|broker| broker.in_controlled_shutdown),
-            log_dirs,
+            log_dirs: self.recorded_log_dirs(request),
             cordoned_log_dirs: same_process.and_then(|broker| broker.cordoned.clone()),
         };
 
@@ -107,6 +94,29 @@ impl Controller {
         }
         records.push(record.into());
         Ok((epoch, records))
+    }
+
+    /// Returns true if the registered process of a broker counts as running, so that no other may take its id.
+    fn is_still_running(&self, broker: &Broker, now: Mono) -> bool {
+        if broker.fenced || !self.liveness.is_alive(broker.id, broker.epoch, now) {
+            return false;
+        }
+
+        // With hints enabled, a new process means that an old one without heartbeats has ended. After a restart of the
+        // whole cluster, brokers therefore do not have to wait until the old sessions expire.
+        let has_hints = self.config.lost_grace.is_some();
+        let is_presumed_gone = has_hints && self.liveness.awaits_first_heartbeat(broker.id, broker.epoch);
+        !is_presumed_gone
+    }
+
+    /// Returns the sorted log directories of a registration, or none if the metadata version cannot store them.
+    fn recorded_log_dirs(&self, request: &BrokerRegistrationRequest) -> Vec<DirectoryId> {
+        if self.metadata_version() < gate::DIRECTORIES {
+            return Vec::new();
+        }
+        let mut log_dirs: Vec<DirectoryId> = request.log_dirs.iter().copied().map(DirectoryId).collect();
+        log_dirs.sort_unstable();
+        log_dirs
     }
 
     /// Checks the log directories, which registrations contain since 3.7-IV2: at least one, no duplicates, no reserved

@@ -102,13 +102,16 @@ impl Controller {
         };
         let response = response.with_results(results);
 
+        // Version 0 has no field for a dry run.
         let is_dry_run = request.validate_only && call.version >= 1;
+        if is_dry_run {
+            records.clear();
+        }
 
         // `kraft.version` is stored by the quorum, so its record is taken out and the node is told to upgrade the quorum.
-        let is_for_quorum = |record: &mut MetadataRecord| matches!(record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION);
-        let quorum_records = records.extract_if(.., is_for_quorum).count();
-        self.upgrades_quorum = quorum_records > 0 && !is_dry_run;
-        Outcome::atomic(if is_dry_run { Vec::new() } else { records }, response)
+        self.upgrades_quorum = records.iter().any(sets_kraft_version);
+        records.retain(|record| !sets_kraft_version(record));
+        Outcome::atomic(records, response)
     }
 
     fn current_level(&self, name: &str) -> i16 {
@@ -251,6 +254,10 @@ impl Controller {
 
 /// First version whose response has no results per feature.
 const FIRST_WITHOUT_RESULTS: i16 = 2;
+
+fn sets_kraft_version(record: &MetadataRecord) -> bool {
+    matches!(record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION)
+}
 
 /// Returns the permitted kind of change, or `None` if the type is unknown.
 fn direction(update: &FeatureUpdateKey, version: i16) -> Option<Direction> {
