@@ -61,39 +61,43 @@ fn end_with_bump(
     spare: &mut Option<ProducerId>,
     now: Now,
 ) -> Result<End, ErrorCode> {
-    let stored = current.producer;
-    let sent = request.producer;
-
-    // The client may retry a request that has already taken effect. Since then, the epoch or even the producer id has
-    // changed.
-    let is_retry_after_new_id = Some(sent.id) == current.previous_id
-        && sent.id != stored.id
-        && sent.is_exhausted()
-        && stored.epoch == 0;
-    let is_retry_after_bump = sent.id == stored.id && sent.bumped().epoch == stored.epoch;
-    let is_repeated = is_retry_after_new_id || is_retry_after_bump;
-    if stored.id != sent.id && !is_retry_after_new_id {
+    let is_retry = is_retry(current, request.producer);
+    if request.producer.id != current.producer.id && !is_retry {
         return Err(ErrorCode::INVALID_PRODUCER_ID_MAPPING);
     }
 
-    let is_current = sent == stored;
-    let is_valid = match current.state {
-        State::Empty | State::Ongoing => is_current,
-        State::Prepare(_) => is_repeated,
-        State::Complete(_) => is_repeated || is_current,
+    let has_current_epoch = request.producer == current.producer;
+    let has_valid_epoch = match current.state {
+        State::Empty | State::Ongoing => has_current_epoch,
+        State::Prepare(_) => is_retry,
+        State::Complete(_) => is_retry || has_current_epoch,
     };
-    if !is_valid {
+    if !has_valid_epoch {
         return Err(ErrorCode::PRODUCER_FENCED);
     }
 
-    match (current.state, request.ending) {
-        (State::Ongoing, _) => prepare(current, request, spare, now),
-        (State::Prepare(ending), asked) if ending == asked => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
-        (State::Complete(ending), asked) if is_repeated && ending == asked => Ok(End::Repeated),
-        // The transaction has no partitions, so there is nothing to abort, but the client expects a new epoch.
-        (State::Empty, Ending::Abort) => prepare(current, request, spare, now),
-        (State::Complete(_), Ending::Abort) if !is_repeated => prepare(current, request, spare, now),
-        _ => Err(ErrorCode::INVALID_TXN_STATE),
+    match current.state {
+        State::Ongoing => prepare(current, request, spare, now),
+        // A retry must ask for the outcome that was recorded.
+        State::Prepare(ending) if ending == request.ending => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
+        State::Complete(ending) if is_retry && ending == request.ending => Ok(End::Repeated),
+        State::Prepare(_) => Err(ErrorCode::INVALID_TXN_STATE),
+        State::Complete(_) if is_retry => Err(ErrorCode::INVALID_TXN_STATE),
+        // No transaction is open. There is nothing to abort either, but the client expects a new epoch.
+        State::Empty | State::Complete(_) => match request.ending {
+            Ending::Abort => prepare(current, request, spare, now),
+            Ending::Commit => Err(ErrorCode::INVALID_TXN_STATE),
+        },
+    }
+}
+
+/// Returns true if `sender` is the producer as it was before the last EndTxn took effect. That request has incremented
+/// the epoch, or has replaced a producer id whose epochs were used up.
+fn is_retry(current: &Transaction, sender: Producer) -> bool {
+    if sender.id == current.producer.id {
+        sender.bumped().epoch == current.producer.epoch
+    } else {
+        Some(sender.id) == current.previous_id && sender.is_exhausted() && current.producer.epoch == 0
     }
 }
 

@@ -29,41 +29,50 @@ pub(crate) fn heartbeat(
     caller: &Caller,
     context: &GroupContext,
 ) -> Result<ConsumerGroupHeartbeatResponse, Refusal> {
-    let owned = request.topic_partitions.as_ref().map(|topics| {
-        let topic = |topic: &kr_wire::messages::consumer_group_heartbeat_request::TopicPartitions| {
-            (TopicId(topic.topic_id), topic.partitions.iter().copied().map(PartitionId).collect())
-        };
-        topics.iter().map(topic).collect::<Partitions>()
-    });
-
+    let owned = owned_partitions(request);
     let assignor = draft.group.preferred_assignor().map(str::to_owned);
     let instance_id = request.instance_id.as_deref();
     let may_have_missed_response =
         |assigned: &Assignment| owned.as_ref().is_some_and(|owned| has_all(assigned, owned));
     let member = draft.sender(member_id, instance_id, request.member_epoch, may_have_missed_response)?;
+
     let before = Before { member, assignor };
     let mut member = before.member.clone();
     update(&mut member, request, caller);
 
     let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
     draft.update_target(context);
-    if !draft.revoke_if_forced(member_id, request.member_epoch) {
+    let has_revoked_all = draft.revoke_if_forced(member_id, request.member_epoch);
+    if !has_revoked_all {
         draft.reconcile(member_id, subscription_changed, owned.as_ref(), &context.cluster)?;
     }
 
     let member = draft.group.member(member_id)?;
-    // A client sends all fields again after an error, so it may have missed its assignment.
-    let is_full_request = request.rebalance_timeout_ms != -1
-        && (request.subscribed_topic_names.is_some() || request.subscribed_topic_regex.is_some())
-        && request.topic_partitions.is_some();
     let sends_assignment =
-        request.member_epoch == JOIN || is_full_request || member.assigned != before.member.assigned;
+        request.member_epoch == JOIN || is_full_request(request) || member.assigned != before.member.assigned;
     let interval = i32::try_from(context.settings.times.heartbeat_interval.as_millis()).unwrap_or(i32::MAX);
     Ok(ConsumerGroupHeartbeatResponse::default()
         .with_member_id(Some(StrBytes::from_string(member_id.to_string())))
         .with_member_epoch(member.epoch)
         .with_heartbeat_interval_ms(interval)
         .with_assignment(sends_assignment.then(|| sent(&member.assigned))))
+}
+
+/// Returns the partitions that the member reports to own, or `None` if the request leaves them out.
+fn owned_partitions(request: &ConsumerGroupHeartbeatRequest) -> Option<Partitions> {
+    let topics =
+        request.topic_partitions.as_ref()?.iter().map(|topic| {
+            (TopicId(topic.topic_id), topic.partitions.iter().copied().map(PartitionId).collect())
+        });
+    Some(topics.collect())
+}
+
+/// Returns true if a request has all fields. A client sends them again after an error, so it may have missed its
+/// assignment.
+fn is_full_request(request: &ConsumerGroupHeartbeatRequest) -> bool {
+    request.rebalance_timeout_ms != -1
+        && (request.subscribed_topic_names.is_some() || request.subscribed_topic_regex.is_some())
+        && request.topic_partitions.is_some()
 }
 
 /// Returns true if all partitions that a member owns are assigned to it.

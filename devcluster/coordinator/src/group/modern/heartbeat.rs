@@ -28,8 +28,8 @@ impl<P: ModernProtocol> ModernGroup<P> {
         Err(Refusal::new(ErrorCode::GROUP_MAX_SIZE_REACHED, message))
     }
 
-    /// Returns the member that wants to leave.
-    pub(crate) fn leaving_member(
+    /// Returns the member with this id. A static member must be the holder of its instance id.
+    pub(crate) fn existing_member(
         &self,
         member_id: &str,
         instance_id: Option<&str>,
@@ -65,8 +65,7 @@ impl<P: ModernProtocol> Draft<P> {
         true
     }
 
-    /// Returns the member that sent a heartbeat with this member epoch, or creates it if it joins. A static member that
-    /// joins replaces the holder of its instance id, if that one has left temporarily or uses the classic protocol.
+    /// Returns the member that sent a heartbeat with this member epoch, or creates it if it joins.
     ///
     /// A member that missed the last response still sends its previous epoch. `may_have_missed_response` returns false
     /// if its report contradicts that.
@@ -77,38 +76,39 @@ impl<P: ModernProtocol> Draft<P> {
         epoch: i32,
         may_have_missed_response: impl Fn(&P::Assigned) -> bool,
     ) -> Result<ModernMember<P>, Refusal> {
-        let is_joining = epoch == JOIN;
-        let check_epoch = |member: ModernMember<P>| {
-            let missed_response = epoch < member.epoch && epoch == member.previous_epoch;
-            let is_valid = is_joining
-                || epoch == member.epoch
-                || (missed_response && may_have_missed_response(&member.assigned));
-            if is_valid { Ok(member) } else { Err(fenced(&member, epoch)) }
-        };
+        if epoch == JOIN {
+            return self.joining_member(member_id, instance_id);
+        }
 
-        let known = self.group.member(member_id).map(|member| ModernMember::clone(member));
-        let new = || ModernMember::new(Arc::clone(member_id));
-        let Some(instance_id) = instance_id else {
-            return match known {
-                Err(_) if is_joining => Ok(new()),
-                known => check_epoch(known?),
-            };
-        };
+        let member = self.group.existing_member(member_id, instance_id)?;
+        let sends_previous_epoch = epoch < member.epoch && epoch == member.previous_epoch;
+        if epoch == member.epoch || (sends_previous_epoch && may_have_missed_response(&member.assigned)) {
+            Ok(ModernMember::clone(&member))
+        } else {
+            Err(fenced(&member, epoch))
+        }
+    }
 
-        match self.group.static_member(instance_id).cloned() {
-            None if is_joining => Ok(known.unwrap_or_else(|_| new())),
-            None => Err(Refusal::unknown_instance(instance_id)),
-            Some(holder) if is_joining => {
-                if holder.epoch != STATIC_MEMBER_LEFT && !holder.is_classic() {
-                    let message = format!("instance id {instance_id} is in use by member {}", holder.id);
-                    return Err(Refusal::new(ErrorCode::UNRELEASED_INSTANCE_ID, message));
-                }
-                Ok(self.replace_static_member(&holder, member_id))
+    /// Returns the member that joins, and creates it if it is new. A static member replaces the holder of its instance
+    /// id, if that one has left temporarily or uses the classic protocol.
+    fn joining_member(
+        &mut self,
+        member_id: &Arc<str>,
+        instance_id: Option<&str>,
+    ) -> Result<ModernMember<P>, Refusal> {
+        if let Some(instance_id) = instance_id
+            && let Some(holder) = self.group.static_member(instance_id).cloned()
+        {
+            if holder.epoch != STATIC_MEMBER_LEFT && !holder.is_classic() {
+                let message = format!("instance id {instance_id} is in use by member {}", holder.id);
+                return Err(Refusal::new(ErrorCode::UNRELEASED_INSTANCE_ID, message));
             }
-            Some(holder) => {
-                holder.check_is_holder(member_id)?;
-                check_epoch(ModernMember::clone(&holder))
-            }
+            return Ok(self.replace_static_member(&holder, member_id));
+        }
+
+        match self.group.member(member_id) {
+            Ok(known) => Ok(ModernMember::clone(known)),
+            Err(_) => Ok(ModernMember::new(Arc::clone(member_id))),
         }
     }
 }

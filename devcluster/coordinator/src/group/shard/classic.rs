@@ -30,17 +30,16 @@ impl GroupShard {
         }
 
         let joining = Joining::new(request, caller, waiter);
-        let tombstones = match self.groups.get_mut(&id) {
+        let tombstones_of_replaced = match self.groups.get_mut(&id) {
             Some(Group::Classic(group)) => return group.join(joining, &mut self.fx, now),
-            Some(group) if !group.is_disposable() => {
-                return joining.refuse("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL, &mut self.fx);
-            }
-            None if !joining.member_id.is_empty() => {
+            Some(empty) if empty.is_disposable() => empty.tombstones(&id),
+            Some(_) => return joining.refuse("", ErrorCode::INCONSISTENT_GROUP_PROTOCOL, &mut self.fx),
+            // Only a new member can create a group.
+            None if joining.member_id.is_empty() => Vec::new(),
+            None => {
                 let member_id = joining.member_id.clone();
                 return joining.refuse(&member_id, ErrorCode::UNKNOWN_MEMBER_ID, &mut self.fx);
             }
-            Some(group) => group.tombstones(&id),
-            None => Vec::new(),
         };
 
         let mut group = ClassicGroup::new(id.clone(), now.wall_ms);
@@ -50,7 +49,7 @@ impl GroupShard {
             return;
         }
 
-        let mut records = tombstones;
+        let mut records = tombstones_of_replaced;
         records.push(group.record_of_new());
         self.groups.insert(id.clone(), Group::Classic(Box::new(group)));
         self.fx.append(records, Completion::NewGroup(id), now);

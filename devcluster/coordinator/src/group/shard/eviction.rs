@@ -39,10 +39,27 @@ const STAGE_TIMEOUT: Duration = Duration::from_secs(8);
 pub(crate) struct Eviction {
     stage: Stage,
     deadline: Mono,
-    /// Time since which all checks have found the condition of the next stage to be true.
-    ready_since: Option<Mono>,
+    readiness: Readiness,
     /// True if another eviction follows.
     repeats: bool,
+}
+
+/// Results of the checks for the condition of the next stage.
+#[derive(Debug, Default)]
+struct Readiness {
+    /// Time since which all checks have found the condition to be true.
+    since: Option<Mono>,
+}
+
+impl Readiness {
+    fn record(&mut self, is_ready: bool, now: Mono) {
+        self.since = if is_ready { self.since.or(Some(now)) } else { None };
+    }
+
+    /// Returns true if the condition has been true for `time` without a break.
+    fn has_lasted(&self, time: Duration, now: Mono) -> bool {
+        self.since.is_some_and(|since| since + time <= now)
+    }
 }
 
 #[derive(Debug)]
@@ -63,8 +80,19 @@ enum Activity<'a> {
     /// A client joins without partitions or an id from an earlier generation.
     Join,
     /// A member acts as the owner of its partitions. It gets this error if it is fenced.
-    Own(&'a str, ErrorCode),
+    AsOwner(&'a str, ErrorCode),
     Other,
+}
+
+impl Activity<'_> {
+    fn is_rejoin_of(&self, member: &str) -> bool {
+        matches!(self, Self::Rejoin(sender) if *sender == member)
+    }
+
+    /// Returns true for a rejoin of the member, and for a join without an id, which may come from any client.
+    fn may_be_join_of(&self, member: &str) -> bool {
+        self.is_rejoin_of(member) || matches!(self, Self::Join)
+    }
 }
 
 impl GroupShard {
@@ -92,38 +120,42 @@ impl GroupShard {
 
         // After the deadline, or in an empty group, no stage waits for its condition any longer.
         let stops_waiting = eviction.deadline <= now.mono || group.is_empty();
-        // Records the result of this check, and returns true if the condition has held for `time` without a break.
-        let mut has_held = |condition: bool, time: Duration| {
-            eviction.ready_since = condition.then(|| eviction.ready_since.unwrap_or(now.mono));
-            stops_waiting || eviction.ready_since.is_some_and(|since| since + time <= now.mono)
-        };
 
         match &eviction.stage {
             Stage::Waiting { spared } => {
                 // A single member has nobody to lose its partitions to.
-                let mut owners = if group.member_ids().len() > 1 { group.owners() } else { Vec::new() };
-                owners.retain(|owner| stops_waiting || !spared.contains(owner));
-                if has_held(!owners.is_empty(), OWNER_FOR) {
-                    self.fence_one(id, &owners, now);
+                let mut candidates = if group.member_ids().len() > 1 { group.owners() } else { Vec::new() };
+                if !stops_waiting {
+                    candidates.retain(|owner| !spared.contains(owner));
+                }
+                eviction.readiness.record(!candidates.is_empty(), now.mono);
+                if stops_waiting || eviction.readiness.has_lasted(OWNER_FOR, now.mono) {
+                    self.fence_one(id, &candidates, now);
                 }
             }
-            Stage::Fenced { member, .. } if stops_waiting => {
-                let member = member.clone();
-                self.remove_fenced(id, member, now);
-            }
-            Stage::Absent { .. } if has_held(group.is_stable(), STABLE_WITHOUT_MEMBER) => {
-                let repeats = eviction.repeats;
-                let spared = group.member_ids();
-                self.end_eviction(id, now);
-                if repeats {
-                    self.enter_stage(id, Stage::Waiting { spared }, now);
+            // This stage usually ends earlier, when the member joins again.
+            Stage::Fenced { member, .. } => {
+                if stops_waiting {
+                    let member = member.clone();
+                    self.remove_fenced(id, member, now);
                 }
             }
-            Stage::Fenced { .. } | Stage::Absent { .. } => {}
+            Stage::Absent { .. } => {
+                eviction.readiness.record(group.is_stable(), now.mono);
+                if stops_waiting || eviction.readiness.has_lasted(STABLE_WITHOUT_MEMBER, now.mono) {
+                    let repeats = eviction.repeats;
+                    let spared = group.member_ids();
+                    self.end_eviction(id, now);
+                    if repeats {
+                        self.enter_stage(id, Stage::Waiting { spared }, now);
+                    }
+                }
+            }
         }
     }
 
-    /// Applies the eviction of a group to a request. Returns the request if it must be handled as usual.
+    /// Applies the eviction of a group to a request. The evicted member first gets errors. When it then joins again,
+    /// it is removed, and its join is held back. Returns the request if it must be handled as usual.
     pub(super) fn apply_eviction(
         &mut self,
         request: GroupRequest,
@@ -136,37 +168,35 @@ impl GroupShard {
         let Some(eviction) = self.evictions.get_mut(id) else { return Some((request, caller)) };
 
         let activity = activity(&request, is_classic());
-        // A join without an id may come from the evicted member too.
-        let is_join_of = |member: &str| match activity {
-            Activity::Rejoin(sender) => sender == member,
-            Activity::Join => true,
-            Activity::Own(..) | Activity::Other => false,
-        };
-
-        match (&mut eviction.stage, &activity) {
-            (Stage::Fenced { member, has_noticed }, Activity::Own(sender, error)) if **member == **sender => {
-                *has_noticed = true;
-                self.fx.reply(token, request.refuse(*error, caller.api_version));
+        match &mut eviction.stage {
+            Stage::Waiting { .. } => {}
+            Stage::Fenced { member, has_noticed } => {
+                if let Activity::AsOwner(sender, error) = activity
+                    && *sender == **member
+                {
+                    *has_noticed = true;
+                    self.fx.reply(token, request.refuse(error, caller.api_version));
+                    return None;
+                }
+                if *has_noticed && activity.may_be_join_of(member) {
+                    let member = member.clone();
+                    self.remove_fenced(&id.into(), member, now);
+                    // The stage is now `Absent`, which holds this join back.
+                    return self.apply_eviction(request, caller, token, now);
+                }
+                if activity.is_rejoin_of(member) {
+                    // The member has not seen an error, so it may still be using its partitions. Start over.
+                    self.enter_stage(&id.into(), Stage::Waiting { spared: Vec::new() }, now);
+                }
             }
-            // The member rejoins before it has seen an error, so it may still be using its partitions. Start over.
-            (Stage::Fenced { member, has_noticed: false }, Activity::Rejoin(sender))
-                if **member == **sender =>
-            {
-                self.enter_stage(&id.into(), Stage::Waiting { spared: Vec::new() }, now);
-                return Some((request, caller));
+            Stage::Absent { member, joins } => {
+                if activity.may_be_join_of(member) {
+                    joins.push((request, caller, token));
+                    return None;
+                }
             }
-            (Stage::Fenced { member, has_noticed: true }, _) if is_join_of(member) => {
-                let member = member.clone();
-                self.remove_fenced(&id.into(), member, now);
-                // The next stage holds this join back.
-                return self.apply_eviction(request, caller, token, now);
-            }
-            (Stage::Absent { member, joins }, _) if is_join_of(member) => {
-                joins.push((request, caller, token))
-            }
-            _ => return Some((request, caller)),
         }
-        None
+        Some((request, caller))
     }
 
     /// Ends the eviction of a group, if it has one, and lets the clients that wait try again.
@@ -208,7 +238,8 @@ impl GroupShard {
 
     fn enter_stage(&mut self, id: &Arc<str>, stage: Stage, now: Now) {
         let repeats = self.evictions.get(id).is_some_and(|eviction| eviction.repeats);
-        let eviction = Eviction { stage, deadline: now.mono + STAGE_TIMEOUT, ready_since: None, repeats };
+        let eviction =
+            Eviction { stage, deadline: now.mono + STAGE_TIMEOUT, readiness: Readiness::default(), repeats };
         self.evictions.insert(id.clone(), eviction);
         self.fx.timers.set(Timer::Eviction(id.clone()), now.mono + CHECK_INTERVAL);
     }
@@ -217,14 +248,16 @@ impl GroupShard {
 fn activity(request: &GroupRequest, is_classic_group: bool) -> Activity<'_> {
     let heartbeat = |member, epoch| match epoch {
         JOIN => Activity::Join,
-        1.. => Activity::Own(member, ErrorCode::FENCED_MEMBER_EPOCH),
+        1.. => Activity::AsOwner(member, ErrorCode::FENCED_MEMBER_EPOCH),
         _ => Activity::Other,
     };
     match request {
         GroupRequest::Join(request) if request.member_id.is_empty() => Activity::Join,
         GroupRequest::Join(request) => Activity::Rejoin(&request.member_id),
-        GroupRequest::Sync(request) => Activity::Own(&request.member_id, ErrorCode::ILLEGAL_GENERATION),
-        GroupRequest::Heartbeat(request) => Activity::Own(&request.member_id, ErrorCode::ILLEGAL_GENERATION),
+        GroupRequest::Sync(request) => Activity::AsOwner(&request.member_id, ErrorCode::ILLEGAL_GENERATION),
+        GroupRequest::Heartbeat(request) => {
+            Activity::AsOwner(&request.member_id, ErrorCode::ILLEGAL_GENERATION)
+        }
         GroupRequest::ConsumerHeartbeat(request) => {
             heartbeat(request.member_id.as_str(), request.member_epoch)
         }
@@ -234,7 +267,7 @@ fn activity(request: &GroupRequest, is_classic_group: bool) -> Activity<'_> {
         GroupRequest::OffsetCommit(request) | GroupRequest::TxnOffsetCommit(_, request) => {
             let error =
                 if is_classic_group { ErrorCode::ILLEGAL_GENERATION } else { ErrorCode::UNKNOWN_MEMBER_ID };
-            Activity::Own(&request.member_id, error)
+            Activity::AsOwner(&request.member_id, error)
         }
         _ => Activity::Other,
     }

@@ -59,7 +59,7 @@ impl GroupShard {
         let instance_id = request.instance_id.as_deref();
 
         if matches!(request.member_epoch, LEAVE | STATIC_MEMBER_LEFT) {
-            let member = draft.group.leaving_member(&member_id, instance_id)?;
+            let member = draft.group.existing_member(&member_id, instance_id)?;
             if request.shutdown_application {
                 request_shutdown(&mut draft, &member_id);
             }

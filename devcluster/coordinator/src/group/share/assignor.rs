@@ -58,52 +58,75 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
     }
 
     let readers_per_partition = members.len().div_ceil(partitions.len());
-    // A slot is one partition for one member. The quotas add up to `slots`, and differ by at most one.
+    // A slot is one partition for one member.
+    let mut free_slots: FreeSlots = partitions.iter().map(|at| (*at, readers_per_partition)).collect();
     let slots = readers_per_partition * partitions.len();
-    let quota = |index: usize| {
-        (slots * (index + 1)).div_ceil(members.len()) - (slots * index).div_ceil(members.len())
-    };
+    // The quotas add up to `slots`, and differ by at most one.
+    let slots_of_first = |count: usize| (slots * count).div_ceil(members.len());
 
-    // Members keep their previous partitions, up to their quota.
-    let mut free_slots: BTreeMap<TopicPartition, usize> =
-        partitions.iter().map(|at| (*at, readers_per_partition)).collect();
-    let mut assigned: Vec<BTreeSet<TopicPartition>> = Vec::new();
+    let mut shares = Vec::new();
     for (index, member) in members.iter().enumerate() {
-        let previous = member.previous.iter().flat_map(|(topic, set)| set.iter().map(|at| (*topic, *at)));
-        let mut kept = BTreeSet::new();
-        for partition in previous {
-            if kept.len() < quota(index)
-                && let Some(left) = free_slots.get_mut(&partition).filter(|left| **left > 0)
-            {
-                *left -= 1;
-                kept.insert(partition);
-            }
+        let quota = slots_of_first(index + 1) - slots_of_first(index);
+        let mut share = MemberShare { quota, partitions: BTreeSet::new() };
+        share.keep_previous(&member.previous, &mut free_slots);
+        shares.push(share);
+    }
+    fill_in_turn(&mut shares, free_slots);
+
+    for (member, share) in members.iter().zip(shares) {
+        let target = targets.entry(member.id.clone()).or_default();
+        for (topic, partition) in share.partitions {
+            target.entry(topic).or_default().insert(partition);
         }
-        assigned.push(kept);
+    }
+}
+
+/// Number of further members that each partition can be assigned to.
+type FreeSlots = BTreeMap<TopicPartition, usize>;
+
+/// Partitions of one member during a distribution.
+struct MemberShare {
+    /// Number of partitions that the member should get.
+    quota: usize,
+    partitions: BTreeSet<TopicPartition>,
+}
+
+impl MemberShare {
+    fn is_below_quota(&self) -> bool {
+        self.partitions.len() < self.quota
     }
 
-    // The remaining slots go to the members below their quota, in turn.
-    let mut unfilled: VecDeque<usize> =
-        (0..members.len()).filter(|index| assigned[*index].len() < quota(*index)).collect();
-    for (partition, mut left) in free_slots {
-        for _ in 0..unfilled.len() {
-            if left == 0 {
+    /// Takes the previous partitions of the member that still have a free slot, up to its quota.
+    fn keep_previous(&mut self, previous: &Partitions, free_slots: &mut FreeSlots) {
+        for partition in previous.iter().flat_map(|(topic, set)| set.iter().map(|at| (*topic, *at))) {
+            if self.is_below_quota()
+                && let Some(free) = free_slots.get_mut(&partition)
+                && *free > 0
+            {
+                *free -= 1;
+                self.partitions.insert(partition);
+            }
+        }
+    }
+}
+
+/// Gives the free slots to the members below their quota, in turn. Each partition is offered to a member at most once.
+fn fill_in_turn(shares: &mut [MemberShare], free_slots: FreeSlots) {
+    let mut queue: VecDeque<&mut MemberShare> =
+        shares.iter_mut().filter(|share| share.is_below_quota()).collect();
+    for (partition, mut free) in free_slots {
+        for _ in 0..queue.len() {
+            if free == 0 {
                 break;
             }
-            let Some(index) = unfilled.pop_front() else { break };
-            if assigned[index].insert(partition) {
-                left -= 1;
+            let Some(share) = queue.pop_front() else { break };
+            let is_new_to_member = share.partitions.insert(partition);
+            if is_new_to_member {
+                free -= 1;
             }
-            if assigned[index].len() < quota(index) {
-                unfilled.push_back(index);
+            if share.is_below_quota() {
+                queue.push_back(share);
             }
-        }
-    }
-
-    for (member, assigned) in members.iter().zip(assigned) {
-        let target = targets.entry(member.id.clone()).or_default();
-        for (topic, partition) in assigned {
-            target.entry(topic).or_default().insert(partition);
         }
     }
 }

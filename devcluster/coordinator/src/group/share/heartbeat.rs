@@ -72,11 +72,13 @@ pub(crate) fn heartbeat(
         member.metadata.subscribed_topic_names != before.metadata.subscribed_topic_names;
     // Partitions whose state has changed since the last target assignment need a new one, unless that is due anyway.
     let is_target_current = !draft.group.is_assignment_outdated();
-    let must_bump = subscription_changed || (is_target_current && draft.group.has_outdated_partitions());
-    let has_new_epoch = draft.update_subscriptions(must_bump, &context.cluster);
+    let needs_new_epoch =
+        subscription_changed || (is_target_current && draft.group.has_outdated_partitions());
+    let has_new_epoch = draft.update_subscriptions(needs_new_epoch, &context.cluster);
 
     draft.update_target(context);
-    if !draft.revoke_if_forced(&member_id, request.member_epoch) {
+    let has_revoked_all = draft.revoke_if_forced(&member_id, request.member_epoch);
+    if !has_revoked_all {
         draft.reconcile(&member, has_new_epoch, &context.cluster);
     }
     draft.request_state(context);

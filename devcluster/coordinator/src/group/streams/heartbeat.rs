@@ -14,7 +14,7 @@ use kr_wire::messages::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatRespo
 use super::configured_topology::{ConfiguredTopology, Problem};
 use super::draft::{GroupContext, recorded_configs};
 use super::request_check::check_tasks;
-use super::tasks::{Tasks, respond};
+use super::tasks::{AssignedTasks, Tasks, respond};
 use super::{Draft, StreamsMember, status, topology};
 use crate::group::consumer::metadata_hash;
 use crate::group::modern::{JOIN, Refusal, group_key};
@@ -45,9 +45,10 @@ pub(crate) fn heartbeat(
     let member_id: Arc<str> = request.member_id.as_str().into();
     let owned = Tasks::reported(request);
     let instance_id = request.instance_id.as_deref();
-    let before = draft.sender(&member_id, instance_id, request.member_epoch, |assigned| {
-        owned.as_ref().is_some_and(|owned| assigned.contains_all(owned))
-    })?;
+    let may_have_missed_response =
+        |assigned: &AssignedTasks| owned.as_ref().is_some_and(|owned| assigned.contains_all(owned));
+    let before = draft.sender(&member_id, instance_id, request.member_epoch, may_have_missed_response)?;
+
     let mut member = before.clone();
     update(&mut member, request, caller);
     let member_changed = member.metadata != before.metadata;
@@ -60,15 +61,14 @@ pub(crate) fn heartbeat(
     if configured.is_ready() {
         check_tasks(request, &configured)?;
     }
-    if request.task_offsets.is_some() || request.task_end_offsets.is_some() {
-        let group = Arc::make_mut(&mut draft.group);
-        group.protocol_state.unrecorded.task_offsets.entry(member_id.clone()).or_default().update(request)?;
-    }
+    store_task_offsets(draft, request, &member_id)?;
 
-    let must_bump = member_changed && (request.instance_id.is_none() || is_relevant(&before, &member));
-    update_epoch(draft, must_bump, metadata_hash, &configured, context);
+    let is_static = instance_id.is_some();
+    let needs_new_epoch = member_changed && (!is_static || affects_assignment(&before, &member));
+    update_epoch(draft, needs_new_epoch, metadata_hash, &configured, context);
     let is_target_current = !is_delayed && draft.update_target(context);
-    if !draft.revoke_if_forced(&member_id, request.member_epoch) {
+    let has_revoked_all = draft.revoke_if_forced(&member_id, request.member_epoch);
+    if !has_revoked_all {
         draft.reconcile(&member_id, owned.as_ref(), is_delayed)?;
     }
     if request.shutdown_application {
@@ -87,12 +87,25 @@ pub(crate) fn heartbeat(
     }
 
     let response = respond_to(draft, request, owned.as_ref(), &before, context)?;
-    let statuses = statuses.into_iter().map(|problem| {
-        Status::default()
-            .with_status_code(problem.code)
-            .with_status_detail(StrBytes::from_string(problem.detail))
-    });
-    Ok((response.with_status(Some(statuses.collect())), configured.missing.clone()))
+    let statuses = statuses.into_iter().map(response_status).collect();
+    Ok((response.with_status(Some(statuses)), configured.missing.clone()))
+}
+
+/// Stores the changelog offsets that a member reports, if the request has any.
+fn store_task_offsets(
+    draft: &mut Draft,
+    request: &StreamsGroupHeartbeatRequest,
+    member_id: &Arc<str>,
+) -> Result<(), Refusal> {
+    if request.task_offsets.is_some() || request.task_end_offsets.is_some() {
+        let group = Arc::make_mut(&mut draft.group);
+        group.protocol_state.unrecorded.task_offsets.entry(member_id.clone()).or_default().update(request)?;
+    }
+    Ok(())
+}
+
+fn response_status(problem: Problem) -> Status {
+    Status::default().with_status_code(problem.code).with_status_detail(StrBytes::from_string(problem.detail))
 }
 
 /// Updates the member from a request. Missing fields remain unchanged.
@@ -128,7 +141,7 @@ fn update(member: &mut StreamsMember, request: &StreamsGroupHeartbeatRequest, ca
 }
 
 /// Returns whether a change of a static member requires a new assignment.
-fn is_relevant(before: &StreamsMember, member: &StreamsMember) -> bool {
+fn affects_assignment(before: &StreamsMember, member: &StreamsMember) -> bool {
     let old = &before.metadata;
     let new = &member.metadata;
     (old.topology_epoch, &old.rack_id, &old.client_tags, &old.process_id)

@@ -66,43 +66,54 @@ impl Reconciliation<'_> {
     /// Returns the member after one step towards its target. If it must first revoke tasks, it gets `revoking_epoch` and no
     /// new tasks. Otherwise it gets the target epoch, and the tasks of its target that no other member has.
     fn step(&self, member: &StreamsMember, revoking_epoch: i32) -> StreamsMember {
-        let had = &member.assigned;
-        let target = self.target;
         let mut next = member.clone();
         next.previous_epoch = member.epoch;
-        next.assigned.active.retain(|task, _| target.active.contains(task));
-        next.assigned.standby.retain(|task| target.standby.contains(task));
-        next.assigned.warmup.retain(|task| target.warmup.contains(task));
+        self.keep_target_tasks(&member.assigned, &mut next.assigned);
 
-        // A standby or warm-up task that the member keeps in another role is not revoked.
-        let is_kept =
-            |task: &TaskId, other_role: &TaskSet| target.active.contains(task) || other_role.contains(task);
-        let mut revoked = had.clone();
-        revoked.active.retain(|task, _| !target.active.contains(task));
-        revoked.standby.retain(|task| !target.standby.contains(task) && !is_kept(task, &target.warmup));
-        revoked.warmup.retain(|task| !target.warmup.contains(task) && !is_kept(task, &target.standby));
-
-        // A task whose state the member already has can change its role immediately.
-        let has_state = |task: &&TaskId| had.standby.contains(*task) || had.warmup.contains(*task);
-        let was_active = |task: &&TaskId| had.active.contains_key(*task);
-        let standby = target.standby.iter().filter(|task| was_active(task) || has_state(task));
-        next.assigned.standby.extend(standby.cloned());
-        next.assigned.warmup.extend(target.warmup.iter().filter(has_state).cloned());
-
+        let revoked = self.tasks_to_revoke(&member.assigned);
         if self.still_has_any(&revoked) {
             next.epoch = revoking_epoch;
             next.state = MemberState::Unrevoked;
             next.pending_revocation = revoked;
-            self.keep_until_active(had, &mut next);
-            return next;
+        } else {
+            next.epoch = self.target_epoch;
+            next.pending_revocation = AssignedTasks::default();
+            let has_whole_target = self.assign_free_tasks(&mut next.assigned);
+            next.state = if has_whole_target { MemberState::Stable } else { MemberState::Unreleased };
         }
 
-        next.epoch = self.target_epoch;
-        next.pending_revocation = AssignedTasks::default();
-        let has_whole_target = self.assign_free_tasks(&mut next.assigned);
-        next.state = if has_whole_target { MemberState::Stable } else { MemberState::Unreleased };
-        self.keep_until_active(had, &mut next);
+        self.keep_until_active(&member.assigned, &mut next);
         next
+    }
+
+    /// Reduces `next`, a copy of the tasks that the member `had`, to those that keep their role in the target. Adds the
+    /// standby and warm-up tasks that can change their role immediately, because the member already has their state.
+    fn keep_target_tasks(&self, had: &AssignedTasks, next: &mut AssignedTasks) {
+        let target = self.target;
+        next.active.retain(|task, _| target.active.contains(task));
+        next.standby.retain(|task| target.standby.contains(task));
+        next.warmup.retain(|task| target.warmup.contains(task));
+
+        let was_passive = |task: &&TaskId| had.standby.contains(*task) || had.warmup.contains(*task);
+        let was_active = |task: &&TaskId| had.active.contains_key(*task);
+        let standby = target.standby.iter().filter(|task| was_active(task) || was_passive(task));
+        next.standby.extend(standby.cloned());
+        next.warmup.extend(target.warmup.iter().filter(was_passive).cloned());
+    }
+
+    /// Returns the active tasks that are not active in the target, and the standby and warm-up tasks that the target has
+    /// in no role.
+    fn tasks_to_revoke(&self, had: &AssignedTasks) -> AssignedTasks {
+        let target = self.target;
+        let is_in_target = |task: &TaskId| {
+            target.active.contains(task) || target.standby.contains(task) || target.warmup.contains(task)
+        };
+
+        let mut revoked = had.clone();
+        revoked.active.retain(|task, _| !target.active.contains(task));
+        revoked.standby.retain(|task| !is_in_target(task));
+        revoked.warmup.retain(|task| !is_in_target(task));
+        revoked
     }
 
     /// Assigns the tasks of the target that no other member has. Returns whether the target is complete.

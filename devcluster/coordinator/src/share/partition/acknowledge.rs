@@ -52,19 +52,27 @@ pub struct Acknowledgement {
     pub types: Vec<AcknowledgeType>,
 }
 
+/// Consecutive offsets with the same type of acknowledgement.
+struct Run {
+    first: Offset,
+    /// Offset after the last one.
+    end: Offset,
+    kind: AcknowledgeType,
+}
+
 impl Acknowledgement {
     /// Offset ranges with the same type, cut at the start offset.
-    fn runs(&self, start: Offset) -> Vec<(Offset, Offset, AcknowledgeType)> {
+    fn runs(&self, start: Offset) -> Vec<Run> {
         let end = Offset(self.last.0 + 1);
         if let [only] = self.types[..] {
-            return vec![(self.first.max(start), end, only)];
+            return vec![Run { first: self.first.max(start), end, kind: only }];
         }
-        let mut runs: Vec<(Offset, Offset, AcknowledgeType)> = Vec::new();
-        for (offset, what) in (self.first.0..end.0).zip(&self.types).filter(|(offset, _)| *offset >= start.0)
+        let mut runs: Vec<Run> = Vec::new();
+        for (offset, kind) in (self.first.0..end.0).zip(&self.types).filter(|(offset, _)| *offset >= start.0)
         {
             match runs.last_mut() {
-                Some((_, end, last)) if last == what => *end = Offset(offset + 1),
-                _ => runs.push((Offset(offset), Offset(offset + 1), *what)),
+                Some(last) if last.kind == *kind => last.end = Offset(offset + 1),
+                _ => runs.push(Run { first: Offset(offset), end: Offset(offset + 1), kind: *kind }),
             }
         }
         runs
@@ -125,41 +133,22 @@ impl SharePartition {
     ) -> Result<Option<UpdateId>, AcknowledgeError> {
         self.tick(config, now);
 
+        // Records below the start offset are finished already.
         let start = self.start;
         let unfinished = acknowledgements.iter().filter(|batch| batch.last >= start);
-        let runs: Vec<_> = unfinished.flat_map(|batch| batch.runs(start)).collect();
-        for (first, end, kind) in &runs {
+        let runs: Vec<Run> = unfinished.flat_map(|batch| batch.runs(start)).collect();
+        for Run { first, end, kind } in &runs {
             self.check_acquired(member, *first, *end)?;
             if *kind == AcknowledgeType::Renew && !config.allows_renewal {
                 return Err(AcknowledgeError::NoRenewal);
             }
         }
 
-        // The records stay in `Settling` until the update is written. A renewal only extends the lock.
         let update = self.new_update();
-        let mut changes = Vec::new();
-        for (first, end, kind) in runs {
-            for (first, range) in self.between(first, end) {
-                let RecordState::Acquired(lock) = &range.state else { continue };
-                let mut lock = lock.clone();
-                let to = match kind {
-                    AcknowledgeType::Accept => DeliveryState::Acknowledged,
-                    AcknowledgeType::Release => config.released(range.deliveries),
-                    AcknowledgeType::Reject => config.discarded(DeadLetterCause::Rejected),
-                    AcknowledgeType::Gap => DeliveryState::Archived,
-                    AcknowledgeType::Renew => {
-                        lock.until = now + config.lock_duration;
-                        range.state = RecordState::Acquired(lock);
-                        continue;
-                    }
-                };
-                let deliveries = range.deliveries;
-                range.state = RecordState::Settling { lock, to, update };
-                changes.push(Change { first, end: range.end, state: to, deliveries });
-            }
-        }
+        let changes = self.apply_runs(runs, update, config, now);
 
-        // Records below the start offset are finished, but a new leader delivers them again unless that is saved.
+        // A new leader delivers finished records again unless the start offset after them is saved. An acknowledgement of
+        // such records therefore waits for an update, even if it changes nothing.
         let is_finished_but_unsaved =
             |batch: &Acknowledgement| batch.first < start && batch.last >= self.saved_start;
         if changes.is_empty() && !acknowledgements.iter().any(is_finished_but_unsaved) {
@@ -170,6 +159,38 @@ impl SharePartition {
             return Ok(None);
         }
         Ok(Some(update))
+    }
+
+    /// Applies checked acknowledgements to their records, and returns the changes to save. The records stay in `Settling`
+    /// until `update` is written. A renewal only extends the lock.
+    fn apply_runs(
+        &mut self,
+        runs: Vec<Run>,
+        update: UpdateId,
+        config: &ShareConfig,
+        now: Mono,
+    ) -> Vec<Change> {
+        let mut changes = Vec::new();
+        for run in runs {
+            for (first, range) in self.between(run.first, run.end) {
+                let RecordState::Acquired(lock) = &range.state else { continue };
+                let mut lock = lock.clone();
+                let to = match run.kind {
+                    AcknowledgeType::Accept => DeliveryState::Acknowledged,
+                    AcknowledgeType::Release => config.released(range.deliveries),
+                    AcknowledgeType::Reject => config.discarded(DeadLetterCause::Rejected),
+                    AcknowledgeType::Gap => DeliveryState::Archived,
+                    AcknowledgeType::Renew => {
+                        lock.until = now + config.lock_duration;
+                        range.state = RecordState::Acquired(lock);
+                        continue;
+                    }
+                };
+                range.state = RecordState::Settling { lock, to, update };
+                changes.push(Change { first, end: range.end, state: to, deliveries: range.deliveries });
+            }
+        }
+        changes
     }
 
     /// Checks that a member has locked all records between two offsets.

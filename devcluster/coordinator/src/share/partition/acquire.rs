@@ -5,7 +5,7 @@ use std::sync::Arc;
 use kr_wire::ids::Offset;
 use kr_wire::time::Mono;
 
-use super::records::{Lock, RecordState};
+use super::records::{Lock, RecordRange, RecordState};
 use super::{ShareConfig, SharePartition};
 use crate::mutants::mutant;
 
@@ -60,7 +60,7 @@ struct Acquisition<'a> {
     config: &'a ShareConfig,
     lock: Lock,
     /// Records from this offset on are not acquired.
-    below: Offset,
+    offset_limit: Offset,
     max_records: i64,
     /// True if `max_records` is a strict limit.
     is_exact: bool,
@@ -81,15 +81,16 @@ impl SharePartition {
         config: &ShareConfig,
         now: Mono,
     ) -> Vec<AcquiredRecords> {
+        // The offset is read before locks expire. Records that become available now may lie before `fetched`, and
+        // would be taken for a gap in the log.
         let mut at = self.next_fetch_offset();
-        // Records whose locks expire now may lie before `fetched`. They are not missing in the log.
         self.tick(config, now);
         let Some(mut acquisition) = self.begin_acquisition(request, fetched, config, now) else {
             return Vec::new();
         };
 
         for batch in fetched {
-            if acquisition.is_full(at) || at >= acquisition.below {
+            if acquisition.is_full(at) || at >= acquisition.offset_limit {
                 break;
             }
             if batch.end <= at {
@@ -97,10 +98,10 @@ impl SharePartition {
             }
 
             // Compaction has removed the records before the batch.
-            self.skip(at, batch.first.min(acquisition.below));
+            self.archive_between(at, batch.first.min(acquisition.offset_limit));
             at = at.max(batch.first);
             if batch.is_aborted {
-                self.skip(at, batch.end.min(acquisition.below));
+                self.archive_between(at, batch.end.min(acquisition.offset_limit));
             } else {
                 self.acquire_between(at, batch.end, &mut acquisition);
             }
@@ -122,12 +123,12 @@ impl SharePartition {
         config: &'a ShareConfig,
         now: Mono,
     ) -> Option<Acquisition<'a>> {
-        let mut below = fetched.last()?.end;
+        let mut offset_limit = fetched.last()?.end;
         let free = config.max_record_locks - (self.end.0 - self.start.0);
         let mut max_records = request.max_records.min(free);
         if free <= 0 {
             // Only records that are already in flight can be delivered.
-            below = below.min(self.end);
+            offset_limit = offset_limit.min(self.end);
             max_records = request.max_records;
         }
         let lock = Lock { member: Arc::clone(&request.member), until: now + config.lock_duration };
@@ -135,7 +136,7 @@ impl SharePartition {
             request,
             config,
             lock,
-            below,
+            offset_limit,
             max_records,
             is_exact: request.mode == AcquireMode::RecordLimit,
             together_below: Offset::ZERO,
@@ -146,7 +147,7 @@ impl SharePartition {
     }
 
     /// Archives records that are missing from the log or that the group must not see.
-    fn skip(&mut self, first: Offset, end: Offset) {
+    fn archive_between(&mut self, first: Offset, end: Offset) {
         if first >= end {
             return;
         }
@@ -162,13 +163,12 @@ impl SharePartition {
     /// delivery counts.
     fn acquire_between(&mut self, first: Offset, end: Offset, acquisition: &mut Acquisition<'_>) {
         let mut at = first;
-        while at < end.min(acquisition.below) && !acquisition.is_full(at) {
-            let preceding = self.records.range(..=at).next_back().map(|(_, range)| range);
-            let Some(range) = preceding.filter(|range| range.end > at) else {
-                // No range contains the offset, so this is the first delivery of these records.
-                let until = acquisition.cut(at, end);
+        while at < end.min(acquisition.offset_limit) && !acquisition.is_full(at) {
+            let Some(range) = self.range_containing(at) else {
+                // This is the first delivery of these records.
+                let until = acquisition.end_within_limits(at, end);
                 self.append(until, 1, RecordState::Acquired(acquisition.lock.clone()));
-                self.acquired(at, until, 1, acquisition);
+                self.add_to_response(at, until, 1, acquisition);
                 at = until;
                 continue;
             };
@@ -184,23 +184,36 @@ impl SharePartition {
                 continue;
             }
 
+            // Records that have failed often are delivered in smaller parts, and not after other records.
             let may_acquire_now = acquisition.throttle(deliveries, range.batch_len, range_end);
             if !may_acquire_now {
                 return;
             }
+            // Records that were first delivered together are delivered together again.
             acquisition.together_below = range.batch_end;
-            let until = acquisition.cut(at, end.min(range_end));
+            let until = acquisition.end_within_limits(at, end.min(range_end));
             for (_, range) in self.between(at, until) {
                 range.deliveries = deliveries.saturating_add(1);
                 range.state = RecordState::Acquired(acquisition.lock.clone());
             }
-            self.acquired(at, until, deliveries.saturating_add(1), acquisition);
+            self.add_to_response(at, until, deliveries.saturating_add(1), acquisition);
             at = until;
         }
     }
 
+    fn range_containing(&self, offset: Offset) -> Option<&RecordRange> {
+        let (_, preceding) = self.records.range(..=offset).next_back()?;
+        (preceding.end > offset).then_some(preceding)
+    }
+
     /// Adds a range to the response. Small batches of the log are joined, here and in the response.
-    fn acquired(&mut self, first: Offset, end: Offset, deliveries: i16, acquisition: &mut Acquisition<'_>) {
+    fn add_to_response(
+        &mut self,
+        first: Offset,
+        end: Offset,
+        deliveries: i16,
+        acquisition: &mut Acquisition<'_>,
+    ) {
         acquisition.count += end.0 - first.0;
         let batch_size = acquisition.request.batch_size;
         let joins = |last: &AcquiredRecords| {
@@ -227,8 +240,8 @@ impl Acquisition<'_> {
     }
 
     /// End of the records to acquire between two offsets.
-    fn cut(&self, first: Offset, end: Offset) -> Offset {
-        let end = end.min(self.below);
+    fn end_within_limits(&self, first: Offset, end: Offset) -> Offset {
+        let end = end.min(self.offset_limit);
         if self.is_exact { end.min(Offset(first.0 + self.max_records - self.count)) } else { end }
     }
 
@@ -239,12 +252,12 @@ impl Acquisition<'_> {
             return true;
         }
         if self.count > 0 {
-            self.below = Offset(0);
+            self.offset_limit = Offset(0);
             return false;
         }
         (self.is_throttled, self.is_exact) = (true, true);
         self.max_records = self.max_records.min(limit);
-        self.below = self.below.min(range_end);
+        self.offset_limit = self.offset_limit.min(range_end);
         true
     }
 }

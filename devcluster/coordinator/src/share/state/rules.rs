@@ -1,5 +1,7 @@
 //! Rules for one share partition. Each request produces a response, and a record if it changes the state.
 
+use std::cmp::Ordering;
+
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::share_records::{SharePartitionKey, ShareRecord, ShareSnapshotValue, ShareUpdateValue};
@@ -45,44 +47,52 @@ pub(super) fn decide(
         (ShareStateAction::Delete, state) => {
             (ShareStateResponse::Done, state.map(|_| ShareRecord::Snapshot(key.clone(), None)))
         }
-        (ShareStateAction::Read { leader_epoch }, Some(state)) => {
-            let answer = ShareState {
-                state_epoch: state.current.state_epoch,
-                start_offset: state.current.start_offset,
-                batches: state.current.state_batches.clone(),
-            };
-            // A read with a new leader epoch records it, which fences the previous leader.
-            let is_new_leader = *leader_epoch != state.leader_epoch;
-            let record = is_new_leader.then(|| {
-                let next = ShareUpdateValue {
-                    leader_epoch: LeaderEpoch(*leader_epoch),
-                    state_batches: Vec::new(),
-                    ..empty_update(&state.current)
-                };
-                record(request, state, next, facts)
-            });
-            (ShareStateResponse::State(answer), record)
-        }
+        (ShareStateAction::Read { leader_epoch }, Some(state)) => read(request, state, *leader_epoch, facts),
         (ShareStateAction::Write { start_offset, delivery_complete_count, batches, .. }, Some(state)) => {
-            let current = &state.current;
-            // The count belongs to a start offset, so the one with the later start offset wins.
-            let count = match start_offset.cmp(&current.start_offset) {
-                std::cmp::Ordering::Less => current.delivery_complete_count,
-                std::cmp::Ordering::Equal => current.delivery_complete_count.max(*delivery_complete_count),
-                std::cmp::Ordering::Greater => *delivery_complete_count,
-            };
-            let next = ShareUpdateValue {
-                start_offset: current.start_offset.max(*start_offset),
-                delivery_complete_count: count,
+            let update = ShareUpdateValue {
                 state_batches: batches.clone(),
-                ..empty_update(current)
+                ..start_offset_update(&state.current, *start_offset, *delivery_complete_count)
             };
-            (ShareStateResponse::Done, Some(record(request, state, next, facts)))
+            (ShareStateResponse::Done, Some(record(request, state, update, facts)))
         }
         (ShareStateAction::Read { .. } | ShareStateAction::Write { .. }, None) => {
             return Err(ErrorCode::INVALID_REQUEST);
         }
     })
+}
+
+/// Returns the state to a leader. A new leader epoch is recorded, which fences the previous leader.
+fn read(request: &ShareStateRequest, state: &PartitionState, leader_epoch: i32, facts: Facts) -> Decision {
+    let response = ShareStateResponse::State(ShareState {
+        state_epoch: state.current.state_epoch,
+        start_offset: state.current.start_offset,
+        batches: state.current.state_batches.clone(),
+    });
+    if leader_epoch == state.leader_epoch {
+        return (response, None);
+    }
+
+    let update = ShareUpdateValue { leader_epoch: LeaderEpoch(leader_epoch), ..empty_update(&state.current) };
+    (response, Some(record(request, state, update, facts)))
+}
+
+/// Returns an update with the later one of the current and the written start offset. A count of completed deliveries
+/// belongs to its start offset, so the update takes both from the same side.
+fn start_offset_update(
+    current: &ShareSnapshotValue,
+    start_offset: Option<Offset>,
+    delivery_complete_count: i32,
+) -> ShareUpdateValue {
+    let delivery_complete_count = match start_offset.cmp(&current.start_offset) {
+        Ordering::Less => current.delivery_complete_count,
+        Ordering::Equal => current.delivery_complete_count.max(delivery_complete_count),
+        Ordering::Greater => delivery_complete_count,
+    };
+    ShareUpdateValue {
+        start_offset: current.start_offset.max(start_offset),
+        delivery_complete_count,
+        ..empty_update(current)
+    }
 }
 
 /// Builds the record that initializes a share partition. Returns `None` for a late retry if the state is in use.

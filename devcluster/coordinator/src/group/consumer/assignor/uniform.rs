@@ -9,48 +9,44 @@ use super::{Subscriber, Targets};
 use kr_kafka::coordinator::java_hash;
 
 /// Gives every member an equal number of partitions, preferably its previous ones. If they cannot be distributed
-/// evenly, some members get one more: first those that had it before.
+/// evenly, some members get one more: first those that had it before, then the last ones.
 pub(super) fn assign(members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) -> Targets {
-    let mut unvisited: BTreeSet<(TopicId, PartitionId)> = topics
+    let mut unclaimed: BTreeSet<(TopicId, PartitionId)> = topics
         .iter()
         .flat_map(|(topic, count)| (0..*count).map(|partition| (*topic, PartitionId(partition))))
         .collect();
-    let Some(min_quota) = unvisited.len().checked_div(members.len()) else { return Targets::new() };
-    let mut extras_left = unvisited.len() % members.len();
+    let Some(min_quota) = unclaimed.len().checked_div(members.len()) else { return Targets::new() };
+    let mut extras_left = unclaimed.len() % members.len();
     let owned: BTreeSet<_> = members.iter().flat_map(previous).collect();
-    let mut free: Vec<_> = unvisited.difference(&owned).copied().collect();
+    let mut free: Vec<_> = unclaimed.difference(&owned).copied().collect();
 
     // Members keep their previous partitions, up to their quota.
     let mut targets = Targets::new();
-    let mut unfilled = Vec::new();
+    let mut vacancies = Vec::new();
     for (index, member) in in_kafkas_order(members).into_iter().enumerate() {
-        let may_take_extra = extras_left > 0;
-        let mut quota = min_quota + usize::from(may_take_extra);
-        let target = targets.entry(member.id.clone()).or_default();
-        // The filter skips partitions that are not in `topics`, or that an earlier member had too.
-        for (topic, partition) in previous(member).filter(|previous| unvisited.remove(previous)) {
-            if quota > 0 {
-                target.entry(topic).or_default().insert(partition);
-                quota -= 1;
-            } else {
-                free.push((topic, partition));
-            }
-        }
+        // A partition cannot be claimed if it is not in `topics`, or if an earlier member has claimed it.
+        let mut kept: Vec<_> = previous(member).filter(|partition| unclaimed.remove(partition)).collect();
 
-        // A member that has no extra partition yet leaves it to later members, if there are enough of them.
-        let later_members_suffice = members.len() - index > extras_left;
-        if may_take_extra && quota > 0 && later_members_suffice {
-            quota -= 1;
-        } else if may_take_extra {
-            extras_left -= 1;
+        let had_extra = kept.len() > min_quota;
+        let later_members = members.len() - index - 1;
+        let gets_extra = extras_left > 0 && (had_extra || later_members < extras_left);
+        let quota = min_quota + usize::from(gets_extra);
+        extras_left -= usize::from(gets_extra);
+
+        if kept.len() > quota {
+            free.extend(kept.drain(quota..));
         }
-        unfilled.push((member.id.clone(), quota));
+        vacancies.push((member.id.clone(), quota - kept.len()));
+        let target = targets.entry(member.id.clone()).or_default();
+        for (topic, partition) in kept {
+            target.entry(topic).or_default().insert(partition);
+        }
     }
 
     // The free partitions fill the rest of each quota.
     let mut free = free.into_iter();
-    for (member, quota) in unfilled {
-        for (topic, partition) in free.by_ref().take(quota) {
+    for (member, vacant) in vacancies {
+        for (topic, partition) in free.by_ref().take(vacant) {
             targets.entry(member.clone()).or_default().entry(topic).or_default().insert(partition);
         }
     }

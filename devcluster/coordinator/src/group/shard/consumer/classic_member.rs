@@ -118,20 +118,7 @@ impl GroupShard {
 
         let instance_holder =
             request.group_instance_id.as_deref().and_then(|id| draft.group.static_member(id)).cloned();
-        let member = match &instance_holder {
-            None if request.group_instance_id.is_some() && !request.member_id.is_empty() => {
-                return Err(Refusal::new(ErrorCode::UNKNOWN_MEMBER_ID, "no member has the instance id"));
-            }
-            None => {
-                let known = draft.group.member(member_id).map(|member| ConsumerMember::clone(member));
-                known.unwrap_or_else(|_| ConsumerMember::new(member_id.clone()))
-            }
-            Some(holder) if request.member_id.is_empty() => draft.replace_static_member(holder, member_id),
-            Some(holder) => {
-                holder.check_is_holder(member_id)?;
-                ConsumerMember::clone(holder)
-            }
-        };
+        let member = joining_member(draft, request, member_id, instance_holder.as_deref())?;
 
         let before = Before { member, assignor };
         let mut member = before.member.clone();
@@ -139,18 +126,21 @@ impl GroupShard {
         let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
 
         let replaces_consumer_member = instance_holder.is_some_and(|holder| !holder.is_classic());
-        let downgrades = replaces_consumer_member && self.can_downgrade_without(&draft.group, &[]);
+        let removed_members = &[];
+        let downgrades =
+            replaces_consumer_member && self.can_downgrade_without(&draft.group, removed_members);
         if !downgrades {
             draft.update_target(context);
             return draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster);
         }
 
+        // The group becomes a classic group, so no new target assignment is computed for it.
         if !draft.group.is_assignment_outdated() {
             draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster)?;
         }
         // Without a rebalance, members that still wait for partitions would never receive them.
         let rebalances = !draft.group.is_stable();
-        draft.downgrade(&[], rebalances, context);
+        draft.downgrade(removed_members, rebalances, context);
         Ok(())
     }
 
@@ -261,5 +251,31 @@ impl GroupShard {
             self.remove_members(&mut draft, &left, &context);
         }
         self.write_draft(draft, Completion::reply(token, GroupResponse::Leave(response)), now);
+    }
+}
+
+/// Returns the member that sent a JoinGroup request, and creates it if it is new. A static member without a member id
+/// replaces `instance_holder`, the member that has its instance id.
+fn joining_member(
+    draft: &mut Draft,
+    request: &JoinGroupRequest,
+    member_id: &Arc<str>,
+    instance_holder: Option<&ConsumerMember>,
+) -> Result<ConsumerMember, Refusal> {
+    let has_member_id = !request.member_id.is_empty();
+    if let Some(holder) = instance_holder {
+        if !has_member_id {
+            return Ok(draft.replace_static_member(holder, member_id));
+        }
+        holder.check_is_holder(member_id)?;
+        return Ok(holder.clone());
+    }
+
+    if request.group_instance_id.is_some() && has_member_id {
+        return Err(Refusal::new(ErrorCode::UNKNOWN_MEMBER_ID, "no member has the instance id"));
+    }
+    match draft.group.member(member_id) {
+        Ok(known) => Ok(ConsumerMember::clone(known)),
+        Err(_) => Ok(ConsumerMember::new(member_id.clone())),
     }
 }

@@ -65,7 +65,7 @@ impl GroupShard {
         let context = self.group_context(self.consumer_settings(&id), now);
 
         if matches!(request.member_epoch, LEAVE | STATIC_MEMBER_LEFT) {
-            let member = draft.group.leaving_member(&member_id, request.instance_id.as_deref())?;
+            let member = draft.group.existing_member(&member_id, request.instance_id.as_deref())?;
             match request.member_epoch {
                 STATIC_MEMBER_LEFT => draft.leave_temporarily(&member),
                 _ => self.remove_members(&mut draft, std::slice::from_ref(&member.id), &context),

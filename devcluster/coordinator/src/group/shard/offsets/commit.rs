@@ -94,22 +94,12 @@ impl GroupShard {
         now: Now,
     ) -> Result<(), ErrorCode> {
         let id: Arc<str> = request.group_id.as_str().into();
-        let generation = request.generation_id_or_member_epoch;
-        let instance_id = request.group_instance_id.as_deref();
+        let committer = committer(request, is_transactional, api_version);
+        let has_generation = request.generation_id_or_member_epoch >= 0;
 
         match self.groups.get(&id) {
             Some(Group::Classic(group)) => {
-                let checked = if is_transactional {
-                    group.check_txn_commit(&request.member_id, instance_id, generation)
-                } else {
-                    group.check_commit(&request.member_id, instance_id, generation)
-                };
-                if !(mutant!(self.fx.config, commit_ignores_generation)
-                    && checked == Err(ErrorCode::ILLEGAL_GENERATION))
-                {
-                    checked?;
-                }
-
+                self.check_classic_commit(group, &committer)?;
                 if !is_transactional
                     && let Phase::Stable { .. } | Phase::PreparingRebalance { .. } = group.phase()
                 {
@@ -122,7 +112,6 @@ impl GroupShard {
                     let id = TopicId(topic.topic_id);
                     topic.partitions.iter().map(move |at| (id, PartitionId(at.partition_index)))
                 });
-                let committer = committer(request, is_transactional, api_version);
                 let checked = group.check_commit(committer, partitions, |member, (topic, partition)| {
                     member.assignment_epoch(topic, partition)
                 });
@@ -138,19 +127,33 @@ impl GroupShard {
                     let name = topic.name.as_str();
                     topic.partitions.iter().map(move |at| (name, PartitionId(at.partition_index)))
                 });
-                let committer = committer(request, is_transactional, api_version);
                 group.check_commit(committer, partitions, |member, (topic, partition)| {
                     group.assignment_epoch_of(member, topic, partition)
                 })
             }
             Some(Group::Share(_)) => Err(ErrorCode::GROUP_ID_NOT_FOUND),
-            None if generation < 0 => {
+            None if !has_generation => {
                 let group = ClassicGroup::new(id.clone(), now.wall_ms);
                 self.groups.insert(id, Group::Classic(Box::new(group)));
                 Ok(())
             }
             None => Err(unknown_group(is_transactional, api_version)),
         }
+    }
+
+    /// Checks the member id and the generation of a commit to a classic group.
+    fn check_classic_commit(&self, group: &ClassicGroup, committer: &Committer<'_>) -> Result<(), ErrorCode> {
+        let Committer { member_id, instance_id, epoch: generation, .. } = *committer;
+        let checked = if committer.is_transactional {
+            group.check_txn_commit(member_id, instance_id, generation)
+        } else {
+            group.check_commit(member_id, instance_id, generation)
+        };
+        if mutant!(self.fx.config, commit_ignores_generation) && checked == Err(ErrorCode::ILLEGAL_GENERATION)
+        {
+            return Ok(());
+        }
+        checked
     }
 
     fn check_metadata(&self, partition: &OffsetCommitRequestPartition) -> ErrorCode {
@@ -185,7 +188,7 @@ fn value(
     }
 }
 
-/// The sender of a commit to a group with member epochs.
+/// The sender of a commit. In a classic group, its epoch is the generation.
 fn committer(request: &OffsetCommitRequest, is_transactional: bool, api_version: i16) -> Committer<'_> {
     Committer {
         member_id: &request.member_id,
