@@ -257,11 +257,54 @@ fn load_quorum(
     now: Now,
 ) -> Result<Quorum, StartError> {
     let dir = config.log_dir.join(layout::METADATA_DIR);
-    let not_made = |source| LogError::Io { action: "create", path: dir.clone(), source };
-    disk.create_dir(&dir).map_err(not_made)?;
-    let (mut log, _recovered) = Log::open(OpenLog {
+    let mut log = recover_metadata_log(disk, &dir, settings, now)?;
+
+    let store = QuorumStore::new(Arc::clone(disk), dir.clone());
+    let snapshots = store.load_snapshots()?;
+    let latest = snapshots.last().copied();
+    let start = log.start_offset();
+    // A snapshot must cover all records that were deleted from the log.
+    if start > Offset::ZERO && latest.is_none_or(|s| s.id.end < start) {
+        return Err(StartError::NoSnapshot { path: dir, start });
+    }
+
+    if let Some(latest) = latest
+        && is_ahead_of_log(latest.id, &log)
+    {
+        log.truncate_fully_and_start_at(latest.id.end)?;
+    }
+
+    let applied = latest.map_or(Offset::ZERO, |latest| latest.id.end);
+    let (image, snapshot_voters) = store.load_snapshot(latest.map(|latest| latest.id))?;
+    let log_voters =
+        voters_in_log(&log, applied).map_err(|reason| StoreError::Unreadable { path: dir, reason })?;
+    let voter_history = snapshot_voters.map(|voters| (applied, voters)).into_iter().chain(log_voters);
+    let stored = Stored {
+        election: store.read_election()?,
+        log_start: log.start_offset(),
+        log_end: log.end_offset(),
+        flushed: log.recovery_point(),
+        epochs: log.epochs().entries().iter().map(|e| (e.epoch, e.start)).collect(),
+        snapshots: snapshots.clone(),
+        voters: voter_history.collect(),
+    };
+
+    let raft = Raft::new(raft_config(config, settings, directory), stored, rng.next_u64(), now);
+    let snapshots = Snapshots::new(&snapshots, now.mono);
+    Ok(Quorum::new(raft, log, store, image, applied, snapshots, now))
+}
+
+/// Opens the metadata log and checks all its batches. Creates its directory if necessary.
+fn recover_metadata_log(
+    disk: &Arc<dyn Disk>,
+    dir: &Path,
+    settings: &Settings,
+    now: Now,
+) -> Result<Log, LogError> {
+    disk.create_dir(dir).map_err(|source| LogError::Io { action: "create", path: dir.to_owned(), source })?;
+    let (log, _recovered) = Log::open(OpenLog {
         disk: Arc::clone(disk),
-        dir: dir.clone(),
+        dir: dir.to_owned(),
         topic_id: TopicId::METADATA,
         config: LogConfig {
             segment_bytes: settings.metadata_segment_bytes,
@@ -275,42 +318,13 @@ fn load_quorum(
         high_watermark: Offset::ZERO,
         now,
     })?;
+    Ok(log)
+}
 
-    let store = QuorumStore::new(Arc::clone(disk), dir.clone());
-    let snapshots = store.load_snapshots()?;
-    let latest = snapshots.last().copied();
-    let start = log.start_offset();
-    // A snapshot must cover all records that were deleted from the log.
-    if start > Offset::ZERO && latest.is_none_or(|s| s.id.end < start) {
-        return Err(StartError::NoSnapshot { path: dir, start });
-    }
-
-    if let Some(latest) = latest {
-        let last_epoch = log.epochs().latest();
-        let is_snapshot_ahead_of_log = last_epoch.is_none_or(|e| latest.id.epoch > e)
-            || last_epoch == Some(latest.id.epoch) && latest.id.end > log.end_offset();
-        if is_snapshot_ahead_of_log {
-            log.truncate_fully_and_start_at(latest.id.end)?;
-        }
-    }
-
-    let applied = latest.map_or(Offset::ZERO, |latest| latest.id.end);
-    let (image, first_voters) = store.load_snapshot(latest.map(|latest| latest.id))?;
-    let later_voters =
-        voters_in_log(&log, applied).map_err(|reason| StoreError::Unreadable { path: dir, reason })?;
-    let stored = Stored {
-        election: store.read_election()?,
-        log_start: log.start_offset(),
-        log_end: log.end_offset(),
-        flushed: log.recovery_point(),
-        epochs: log.epochs().entries().iter().map(|e| (e.epoch, e.start)).collect(),
-        snapshots: snapshots.clone(),
-        voters: first_voters.map(|voters| (applied, voters)).into_iter().chain(later_voters).collect(),
-    };
-
-    let raft = Raft::new(raft_config(config, settings, directory), stored, rng.next_u64(), now);
-    let snapshots = Snapshots::new(&snapshots, now.mono);
-    Ok(Quorum::new(raft, log, store, image, applied, snapshots, now))
+/// Returns true if a snapshot ends in a later epoch than the log, or later in the same epoch, or if the log has no epoch.
+fn is_ahead_of_log(snapshot: SnapshotId, log: &Log) -> bool {
+    let Some(last_epoch) = log.epochs().latest() else { return true };
+    snapshot.epoch > last_epoch || (snapshot.epoch == last_epoch && snapshot.end > log.end_offset())
 }
 
 /// Maximum size of recent metadata batches cached for followers.

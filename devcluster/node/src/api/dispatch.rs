@@ -9,6 +9,8 @@
 //! Every decoded request passes [`Node::serve`], so a step that applies to all APIs belongs there. A handler that has to
 //! wait returns [`Answer::Later`], and its part calls `Env::answer` with the token of the request.
 
+use std::net::IpAddr;
+
 use bytes::Bytes;
 use kr_wire::api::{self, ApiRow};
 use kr_wire::error_code::ErrorCode;
@@ -37,6 +39,21 @@ use crate::request::refusals::refuse;
 use crate::request::response_changes::ResponseChanges;
 use crate::request::{Answer, Context};
 
+/// Listener and client address of a connection.
+#[derive(Clone, Copy)]
+struct Peer {
+    listener: Listener,
+    client: IpAddr,
+}
+
+/// Form in which a frame was passed to the observer.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reported {
+    /// The frame was only counted. The records of a Produce request are counted once it is decoded.
+    AsCount,
+    InFull,
+}
+
 impl Node {
     /// Handles a complete frame of an inbound connection.
     pub(crate) fn frame(&mut self, conn: ConnId, frame: Bytes) {
@@ -45,14 +62,14 @@ impl Node {
         }
     }
 
-    /// Handles a frame that does not have to wait for a throttle time. Reports it to the observer, checks the login,
-    /// charges the quota, decodes the request, and passes it on to the fault rules and its handler.
+    /// Handles a frame that does not have to wait for a throttle time. Reports it to the observer, checks the login, and
+    /// passes it on as a request.
     pub(crate) fn unmuted_frame(&mut self, conn: ConnId, frame: Bytes) {
         let Some(state) = self.env.conns.get(conn) else { return };
         let listener = state.listener;
         let client = state.remote.ip();
-        // The gate also handles the login of a node, which may arrive on a connection that needs no other login.
-        let needs_gate = !matches!(state.stage, Stage::LoggedIn)
+        // A node may log in on a connection that needs no other login.
+        let needs_login_step = !matches!(state.stage, Stage::LoggedIn)
             || (self.env.settings.listeners.accepts_node_logins() && offered_secret(&frame).is_some());
 
         // The frame is handled later, as soon as the broker answers clients.
@@ -63,17 +80,31 @@ impl Node {
             return broker.keep_early(conn, frame);
         }
 
-        // A frame is only counted if possible, and else observed in full. The hit of a fault rule is reported with its
-        // request, so counting is not enough while a rule may fire.
-        let is_counted = !self.env.config.fault_rules.may_fire() && self.env.conns.count_frame(conn, &frame);
-        if !is_counted {
-            self.env.conns.observer.learn_topic_names(self.quorum.image(), self.quorum.applied());
-            self.env.conns.observe_frame(conn, &frame, self.env.now);
+        let reported = self.report_frame(conn, &frame);
+        if needs_login_step {
+            let is_admitted = self.gate(conn).admit(&frame);
+            if !is_admitted {
+                return self.env.conns.observe_refusal(conn);
+            }
         }
-        if needs_gate && !self.gate(conn).admit(&frame) {
-            return self.env.conns.observe_refusal(conn);
-        }
+        self.admitted_frame(conn, frame, Peer { listener, client }, reported);
+    }
 
+    /// Reports a frame to the observer, as cheaply as possible.
+    fn report_frame(&mut self, conn: ConnId, frame: &Bytes) -> Reported {
+        // The hit of a fault rule is reported with its request, so counting is not enough while a rule may fire.
+        if !self.env.config.fault_rules.may_fire() && self.env.conns.count_frame(conn, frame) {
+            return Reported::AsCount;
+        }
+        self.env.conns.observer.learn_topic_names(self.quorum.image(), self.quorum.applied());
+        self.env.conns.observe_frame(conn, frame, self.env.now);
+        Reported::InFull
+    }
+
+    /// Handles a frame that has passed the login. Checks its API and version, charges the quota, decodes the request, and
+    /// passes it on to the fault rules and its handler.
+    fn admitted_frame(&mut self, conn: ConnId, frame: Bytes, peer: Peer, reported: Reported) {
+        let Peer { listener, client } = peer;
         let (header, length) = match RequestHeader::decode(&frame) {
             Ok(read) => read,
             Err(DecodeError::Api { key }) => return self.refuse_unknown_api(conn, key),
@@ -98,7 +129,9 @@ impl Node {
         self.env.charge_request(self.quorum.image(), conn, &mut ctx, row.options.quota, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {
             Ok(body) => {
-                if is_counted && let Body::Produce(request) = &body {
+                if reported == Reported::AsCount
+                    && let Body::Produce(request) = &body
+                {
                     self.env.conns.count_records(conn, request);
                 }
                 self.inject_faults(row, conn, ctx, body, frame);

@@ -107,18 +107,20 @@ impl<'a> Gate<'a> {
     fn request(&mut self, stage: Stage, body: Bytes) -> bool {
         let key = self.header.api_key;
         let now = self.env.now.mono;
+        let is_api_versions = key == ApiKey::ApiVersions as i16;
         let is_handshake = key == ApiKey::SaslHandshake as i16;
         let may_renew = |session: &Session| session.renewed.is_none_or(|at| at + MIN_RENEWAL_INTERVAL <= now);
 
         match stage {
-            Stage::Handshake { version_requests_left: left @ 1.. } if key == ApiKey::ApiVersions as i16 => {
+            Stage::Handshake { version_requests_left: left @ 1.. } if is_api_versions => {
                 self.set_stage(Stage::Handshake { version_requests_left: left - 1 });
                 return true;
             }
-            Stage::Handshake { .. } if key == ApiKey::ApiVersions as i16 => {
+            Stage::Handshake { .. } if is_api_versions => {
                 self.fail("the client repeated ApiVersions instead of starting its login", None);
             }
             Stage::Handshake { .. } if is_handshake => self.handshake(body, None),
+            // A handshake during a session starts a re-authentication.
             Stage::Session(session) if is_handshake && may_renew(&session) => {
                 self.handshake(body, Some(Session { renewed: Some(now), ..session }));
             }
@@ -130,15 +132,7 @@ impl<'a> Gate<'a> {
                 self.set_stage(stage);
                 return true;
             }
-            Stage::Exchange(attempt) => match self.decode(body) {
-                Some(RequestKind::SaslAuthenticate(request)) => self.exchange(*attempt, &request.auth_bytes),
-                other => {
-                    let cause = format!("the client sent {} instead of SaslAuthenticate", self.api_name());
-                    let response =
-                        other.and_then(|other| refuse(&other, ErrorCode::ILLEGAL_SASL_STATE, &cause));
-                    self.fail(&cause, response);
-                }
-            },
+            Stage::Exchange(attempt) => self.authenticate(*attempt, body),
             Stage::Handshake { .. } | Stage::Tls | Stage::Failed => {
                 let protocol = self.listener().map_or("", |listener| listener.protocol.name());
                 let name = self.api_name();
@@ -149,6 +143,18 @@ impl<'a> Gate<'a> {
             }
         }
         false
+    }
+
+    /// Handles a request during a SASL exchange, in which only SaslAuthenticate is allowed.
+    fn authenticate(&mut self, attempt: Attempt, body: Bytes) {
+        match self.decode(body) {
+            Some(RequestKind::SaslAuthenticate(request)) => self.exchange(attempt, &request.auth_bytes),
+            other => {
+                let cause = format!("the client sent {} instead of SaslAuthenticate", self.api_name());
+                let response = other.and_then(|other| refuse(&other, ErrorCode::ILLEGAL_SASL_STATE, &cause));
+                self.fail(&cause, response);
+            }
+        }
     }
 
     fn handshake(&mut self, body: Bytes, previous: Option<Session>) {
@@ -183,9 +189,12 @@ impl<'a> Gate<'a> {
     fn exchange(&mut self, attempt: Attempt, message: &[u8]) {
         let Attempt { enabled, exchange, is_raw, previous } = attempt;
         let name = enabled.mechanism.name();
-        match self.step(exchange, message, previous.is_some()) {
+        let is_renewal = previous.is_some();
+
+        match self.step(exchange, message, is_renewal) {
             Ok(Step::Continue(reply, exchange)) => {
-                // Some clients close the connection instead of acknowledging the error.
+                // The reply has an error that the client should acknowledge. Some clients close the connection
+                // instead, so the cause is logged now.
                 if let Exchange::Doomed(rejection) = &exchange {
                     self.report(&format!("{name}: {}", rejection.cause));
                 }
@@ -193,20 +202,20 @@ impl<'a> Gate<'a> {
                 self.set_stage(Stage::Exchange(Box::new(Attempt { enabled, exchange, is_raw, previous })));
             }
             Ok(Step::Done(reply, Identity { principal, expires_ms })) => {
-                // The session ends when the credential expires or the listener's limit is reached, if there is either.
-                let ms_until = |at: i64| at.saturating_sub(self.env.now.wall_ms).max(0).unsigned_abs();
-                let credential_lifetime = expires_ms.map(ms_until).map(Duration::from_millis);
-                let lifetime = credential_lifetime.into_iter().chain(enabled.max_session).min();
-                let stage = lifetime.map_or(Stage::LoggedIn, |lifetime| {
-                    let expires = self.env.now.mono + lifetime.min(MAX_SESSION);
-                    let renewed = previous.and_then(|previous| previous.renewed);
-                    Stage::Session(Session { mechanism: enabled.mechanism, expires, renewed })
-                });
+                let lifetime = self.session_lifetime(expires_ms, enabled.max_session);
+                let stage = match lifetime {
+                    None => Stage::LoggedIn,
+                    Some(lifetime) => Stage::Session(Session {
+                        mechanism: enabled.mechanism,
+                        expires: self.env.now.mono + lifetime.min(MAX_SESSION),
+                        renewed: previous.and_then(|previous| previous.renewed),
+                    }),
+                };
                 self.log_in(principal, stage);
                 self.reply(is_raw, reply, lifetime.unwrap_or_default());
             }
             Err(Rejection { cause, message }) => {
-                let phase = if previous.is_some() { "re-authentication" } else { "authentication" };
+                let phase = if is_renewal { "re-authentication" } else { "authentication" };
                 let message = message.unwrap_or_else(|| {
                     format!("Authentication failed during {phase} due to invalid credentials with SASL mechanism {name}")
                 });
@@ -214,12 +223,22 @@ impl<'a> Gate<'a> {
                     .with_error_code(ErrorCode::SASL_AUTHENTICATION_FAILED.0)
                     .with_error_message(Some(StrBytes::from_string(message)));
                 // An exchange without Kafka headers has no response that could carry the error.
-                self.fail(
-                    &format!("{name}: {cause}"),
-                    (!is_raw).then_some(ResponseKind::SaslAuthenticate(response)),
-                );
+                let response = if is_raw { None } else { Some(ResponseKind::SaslAuthenticate(response)) };
+                self.fail(&format!("{name}: {cause}"), response);
             }
         }
+    }
+
+    /// Returns the time until the credential expires or the listener's limit is reached, or `None` if there is neither.
+    fn session_lifetime(
+        &self,
+        credential_expires_ms: Option<i64>,
+        limit: Option<Duration>,
+    ) -> Option<Duration> {
+        let Some(expires_ms) = credential_expires_ms else { return limit };
+        let left_ms = expires_ms.saturating_sub(self.env.now.wall_ms).max(0).unsigned_abs();
+        let left = Duration::from_millis(left_ms);
+        Some(limit.map_or(left, |limit| limit.min(left)))
     }
 
     fn step(&mut self, exchange: Exchange, message: &[u8], is_renewal: bool) -> Result<Step, Rejection> {

@@ -185,14 +185,14 @@ impl AutoCreate {
     }
 
     /// Handles the response of the controller. Without a response, the topics are requested again later. A topic that the
-    /// controller refuses is dropped and logged. If it has its own settings, the reason is also stored.
+    /// controller refuses is dropped and logged. If it was requested with settings, the reason is also stored.
     pub(crate) fn answered(&mut self, env: &mut Env, response: Option<ResponseKind>) {
         let now = env.now.mono;
 
         self.in_flight = false;
         self.retry_at = None;
         let Some(ResponseKind::CreateTopics(response)) = response else { return self.failed(now) };
-        let mut refused = Vec::new();
+
         for topic in &response.topics {
             match ErrorCode(topic.error_code) {
                 ErrorCode::NOT_CONTROLLER | ErrorCode::REQUEST_TIMED_OUT => self.failed(now),
@@ -202,22 +202,17 @@ impl AutoCreate {
                 // A retry would fail again. The client will request the topic again if it still needs it.
                 code => {
                     let name = topic.name.as_str();
-                    let why = topic.error_message.as_deref().unwrap_or_default();
-                    let is_specified = self.specified.contains_key(name);
+                    let reason = format!("{code} {}", topic.error_message.as_deref().unwrap_or_default());
+                    env.log(Level::Warn, format!("cannot create topic {name:?} on demand: {reason}"));
+
+                    let has_requested_settings = self.specified.contains_key(name);
                     self.remove(name);
                     self.failed(now);
-                    if is_specified && self.failures.len() < MAX_WANTED {
-                        self.failures.insert(name.to_owned(), format!("{code} {why}"));
+                    if has_requested_settings && self.failures.len() < MAX_WANTED {
+                        self.failures.insert(name.to_owned(), reason);
                     }
-                    refused.push(format!(
-                        "cannot create topic {:?} on demand: {code} {why}",
-                        topic.name.as_str()
-                    ));
                 }
             }
-        }
-        for line in refused {
-            env.log(Level::Warn, line);
         }
     }
 

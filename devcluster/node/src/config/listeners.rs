@@ -108,6 +108,7 @@ impl Listeners {
             let name = &address.name;
             let protocol = protocols.get(name).copied().or_else(|| SecurityProtocol::named(name));
             let unmapped = || ListenerError::of(PROTOCOL_MAP, format!("listener {name} has no protocol"));
+            // A listener without an advertised address advertises the one it listens on.
             let public = advertised.iter().find(|public| public.name == *name).unwrap_or(address);
             brokers.push(ListenerConfig {
                 port: address.port,
@@ -126,11 +127,7 @@ impl Listeners {
             None => ListenerConfig::read(properties, &[&controller_name, &first.name], first.protocol)?,
         };
 
-        let has_authorizer = properties.get("authorizer.class.name").is_some_and(|c| !c.trim().is_empty());
-        let is_open = |listener: &ListenerConfig| listener.protocol == SecurityProtocol::Plaintext;
-        let has_quotas =
-            properties.get(ENFORCE_QUOTAS).is_some_and(|is| is.trim().eq_ignore_ascii_case("true"));
-        let is_secured = has_authorizer || has_quotas || !brokers.iter().chain([&controller]).all(is_open);
+        let is_secured = requires_node_login(properties, brokers.iter().chain([&controller]));
         let inter_broker = inter_broker(properties, &brokers)?;
         Ok(Self { brokers, controller, is_secured, is_custom, inter_broker })
     }
@@ -273,6 +270,19 @@ fn inter_broker(properties: &Properties, brokers: &[ListenerConfig]) -> Result<u
     let Some((property, name)) = chosen else { return Ok(0) };
     let index = brokers.iter().position(|listener| listener.name.eq_ignore_ascii_case(name));
     index.ok_or_else(|| ListenerError::of(property, format!("brokers have no listener {name}")))
+}
+
+/// Returns true if nodes must log in to each other: there is an authorizer, quotas are enforced, or a listener has TLS or
+/// SASL.
+fn requires_node_login<'a>(
+    properties: &Properties,
+    mut listeners: impl Iterator<Item = &'a ListenerConfig>,
+) -> bool {
+    let has_authorizer =
+        properties.get("authorizer.class.name").is_some_and(|class| !class.trim().is_empty());
+    let has_quotas =
+        properties.get(ENFORCE_QUOTAS).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
+    has_authorizer || has_quotas || listeners.any(|listener| listener.protocol != SecurityProtocol::Plaintext)
 }
 
 #[cfg(test)]

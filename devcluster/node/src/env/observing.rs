@@ -97,26 +97,13 @@ impl Conns {
         let Some(state) = self.get(conn) else { return };
         let is_node = state.principal.is_node() || state.software_name() == Some(NODE_SOFTWARE);
         // This first check needs no decoding. The exact one follows when the header has identified the sender.
-        let required_detail = if is_node { ObservedDetail::TraceWithNodes } else { ObservedDetail::Clients };
-        if self.observer.detail < required_detail || offered_secret(frame).is_some() {
+        let presumed_source = if is_node { Source::Node } else { Source::Client };
+        let is_node_login = || offered_secret(frame).is_some();
+        if self.observer.detail < detail_required_for(presumed_source) || is_node_login() {
             return;
         }
 
-        // A SASL message without a header is never decoded, because a password could end up in the client id. One may
-        // also follow a failed login.
-        let is_raw = state.stage.expects_raw_message();
-        let has_header = !is_raw && !matches!(state.stage, Stage::Failed);
-        let (header, request) = match has_header.then(|| RequestHeader::decode(frame)) {
-            Some(Ok((header, length))) => (header, frame.slice(length..)),
-            _ => {
-                let api_key = if is_raw { ApiKey::SaslAuthenticate as i16 } else { NO_HEADER };
-                (
-                    RequestHeader { api_key, api_version: NO_HEADER, correlation_id: 0, client_id: None },
-                    Bytes::new(),
-                )
-            }
-        };
-
+        let (header, request) = split_frame(frame, &state.stage);
         let introduction = introduced_software(&header, &request);
         let software = introduction.as_deref().or(state.software_name());
         let source = if is_node {
@@ -124,17 +111,15 @@ impl Conns {
         } else {
             Source::of(header.client_id.as_deref().unwrap_or_default(), software)
         };
+
         let Some((state, observer)) = self.with_observer(conn) else { return };
-        if state.sender.as_ref().is_none_or(|known| (known.0, &known.1) != (source, &header.client_id)) {
+        let is_same_sender = state.sender.as_ref().is_some_and(|(known_source, known_client_id)| {
+            *known_source == source && *known_client_id == header.client_id
+        });
+        if !is_same_sender {
             state.sender = Some((source, header.client_id.clone()));
         }
-
-        let required_detail = match source {
-            Source::Client => ObservedDetail::Clients,
-            Source::Kr => ObservedDetail::Trace,
-            Source::Node => ObservedDetail::TraceWithNodes,
-        };
-        if observer.detail < required_detail {
+        if observer.detail < detail_required_for(source) {
             return;
         }
 
@@ -204,6 +189,29 @@ impl Conns {
             self.observe_refusal(conn);
         }
     }
+}
+
+/// Returns the lowest level of detail at which the requests of a sender are observed.
+fn detail_required_for(source: Source) -> ObservedDetail {
+    match source {
+        Source::Client => ObservedDetail::Clients,
+        Source::Kr => ObservedDetail::Trace,
+        Source::Node => ObservedDetail::TraceWithNodes,
+    }
+}
+
+/// Returns the header and the body of a frame. A frame without a readable header gets a placeholder and an empty body.
+fn split_frame(frame: &Bytes, stage: &Stage) -> (RequestHeader, Bytes) {
+    // A SASL message without a header is never decoded, because a password could end up in the client id. One may also
+    // follow a failed login.
+    let is_raw = stage.expects_raw_message();
+    let may_decode = !is_raw && !matches!(stage, Stage::Failed);
+    if may_decode && let Ok((header, length)) = RequestHeader::decode(frame) {
+        return (header, frame.slice(length..));
+    }
+
+    let api_key = if is_raw { ApiKey::SaslAuthenticate as i16 } else { NO_HEADER };
+    (RequestHeader { api_key, api_version: NO_HEADER, correlation_id: 0, client_id: None }, Bytes::new())
 }
 
 fn report_without_messages(

@@ -48,67 +48,68 @@ impl Env {
         }
     }
 
-    /// Sends the response to a request to its origin. Before that, applies the injected errors and the throttle time.
-    /// A response on a connection is also reported to the observer, and may be delayed by a fault rule.
-    pub(crate) fn respond(&mut self, token: Token, mut response: ResponseKind) {
+    /// Sends the response to a request to its origin.
+    pub(crate) fn respond(&mut self, token: Token, response: ResponseKind) {
         let Some(pending) = self.conns.take(token) else { return };
-        let Pending { origin, api_key, api_version, correlation_id, quota, fault } = pending;
-        // These two origins take the response as it is, without encoding.
-        let origin = match origin {
-            Origin::Local { call } => return self.local_reply(call, response),
+        match pending.origin {
+            Origin::Conn { conn, position } => self.respond_on_conn(conn, position, pending, response),
+            Origin::Envelope { outer, is_retried } => {
+                let envelope = self.envelope_response(&pending, is_retried, response);
+                self.respond(outer, envelope);
+            }
             Origin::Remainder { outer, changes } => {
-                return self.respond(outer, changes.apply(&self.authorizer, response));
+                self.respond(outer, changes.apply(&self.authorizer, response))
             }
-            origin => origin,
+            Origin::Local { call } => self.local_reply(call, response),
+        }
+    }
+
+    /// Sends the response to the request at this position of a connection, with its injected errors and throttle time.
+    /// The response is reported to the observer, and may be delayed by a fault rule.
+    fn respond_on_conn(&mut self, conn: ConnId, position: u64, pending: Pending, mut response: ResponseKind) {
+        inject_late_errors(&pending, &mut response);
+        self.throttle_response(conn, &pending.quota, &mut response);
+        let frame = match self.encode_or_log(&pending, &response) {
+            Ok(frame) => frame.into_iter().map(Piece::from).collect(),
+            Err(reason) => return self.hang_up(conn, &reason),
         };
 
-        if let Some(fault) = &fault {
-            (fault.late_errors)(&fault.errors, &mut response);
+        let errors = self.conns.observer.responded(conn, position, pending.api_version, &response);
+        if !errors.is_empty() {
+            let api = (pending.api_key, pending.api_version);
+            self.conns.report_refusal((conn, position), api, errors, &frame, self.now);
         }
-        if let Origin::Conn { conn, .. } = origin {
-            self.throttle_response(conn, &quota, &mut response);
-        }
+        self.send_or_delay(conn, position, frame, pending.fault);
+    }
+
+    /// Wraps the response to a forwarded request, with its injected errors, in the response to the Envelope.
+    fn envelope_response(
+        &mut self,
+        pending: &Pending,
+        is_retried: bool,
+        mut response: ResponseKind,
+    ) -> ResponseKind {
+        inject_late_errors(pending, &mut response);
         // With the error in the Envelope itself, the broker sends the request to the next controller.
-        if let Origin::Envelope { outer, is_retried: true } = origin
-            && response.leading_error() == Some(ErrorCode::NOT_CONTROLLER)
-        {
-            return self.respond(outer, failed_envelope(ErrorCode::NOT_CONTROLLER));
+        if is_retried && response.leading_error() == Some(ErrorCode::NOT_CONTROLLER) {
+            return failed_envelope(ErrorCode::NOT_CONTROLLER);
         }
 
-        let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
-            Ok(frame) => frame,
-            Err(error) => {
-                // This is a bug in this program, but it only affects the client that sent the request.
-                let reason = format!("an answer cannot be encoded: {error}");
-                self.log(Level::Error, reason.clone());
-                return match origin {
-                    Origin::Conn { conn, .. } => self.hang_up(conn, &reason),
-                    Origin::Envelope { outer, .. } => {
-                        self.respond(outer, failed_envelope(ErrorCode::UNKNOWN_SERVER_ERROR));
-                    }
-                    Origin::Local { .. } | Origin::Remainder { .. } => {}
-                };
-            }
-        };
-
-        match origin {
-            Origin::Conn { conn, position } => {
-                let frame = frame.into_iter().map(Piece::from).collect();
-                let errors = self.conns.observer.responded(conn, position, api_version, &response);
-                if !errors.is_empty() {
-                    self.conns.report_refusal(
-                        (conn, position),
-                        (api_key, api_version),
-                        errors,
-                        &frame,
-                        self.now,
-                    );
-                }
-                self.send_or_delay(conn, position, frame, fault);
-            }
-            Origin::Envelope { outer, .. } => self.respond(outer, wrapped(&frame)),
-            Origin::Local { .. } | Origin::Remainder { .. } => unreachable!("these were answered above"),
+        match self.encode_or_log(pending, &response) {
+            Ok(frame) => wrapped(&frame),
+            Err(_) => failed_envelope(ErrorCode::UNKNOWN_SERVER_ERROR),
         }
+    }
+
+    /// Encodes a response, or logs and returns the reason why that fails. A failure is a bug in this program, but it only
+    /// affects the client that sent the request.
+    fn encode_or_log(&mut self, pending: &Pending, response: &ResponseKind) -> Result<Frame, String> {
+        let Pending { correlation_id, api_key, api_version, .. } = *pending;
+        message::encode_response(correlation_id, api_key, api_version, response).map_err(|error| {
+            let reason = format!("an answer cannot be encoded: {error}");
+            self.log(Level::Error, reason.clone());
+            reason
+        })
     }
 
     /// Sends an encoded response to a request.
@@ -178,6 +179,13 @@ impl Env {
     fn local_reply(&mut self, tag: CallTag, response: ResponseKind) {
         let result = Ok(CallReply::Message { response: Box::new(response) });
         self.local_events.push_back(LocalEvent::CallEnded(Ended { tag, result }));
+    }
+}
+
+/// Adds the errors that fault rules inject after the handler has run.
+fn inject_late_errors(pending: &Pending, response: &mut ResponseKind) {
+    if let Some(fault) = &pending.fault {
+        (fault.late_errors)(&fault.errors, response);
     }
 }
 

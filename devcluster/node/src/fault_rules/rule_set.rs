@@ -221,37 +221,37 @@ impl RuleEntry {
     /// Adds the action to the effects and counts a hit if a subject matches and earlier rules leave room for it. `errors`
     /// are those that the API can return.
     fn fire(&mut self, errors: &[Injectable], subjects: &[Subject], effects: &mut Effects) {
-        let mut selected =
-            subjects.iter().filter(|subject| self.rule.selector.matches_subject(subject)).peekable();
-        if selected.peek().is_none() {
+        if !subjects.iter().any(|subject| self.rule.selector.matches_subject(subject)) {
             return;
         }
 
         // `draw` applies the rule's chance and its number of requests to skip. It counts the request, so it comes last in
         // each condition.
-        let is_untouched = !effects.is_decided() && effects.errors.is_empty();
+        let has_no_failure_yet = !effects.is_decided() && effects.errors.is_empty();
         let fires = match self.rule.action {
             FaultAction::Delay { .. } | FaultAction::Throttle { .. } => self.draw(),
             FaultAction::Silence
             | FaultAction::CloseBefore
             | FaultAction::CloseAfter
-            | FaultAction::RegistryError(_) => is_untouched && self.draw(),
+            | FaultAction::RegistryError(_) => has_no_failure_yet && self.draw(),
             FaultAction::Error(ErrorName(code)) => match placement(errors, code) {
-                Some((Scope::Request, _)) if is_untouched => {
-                    effects.refusal = self.draw().then_some(code);
-                    effects.refusal.is_some()
-                }
-                Some((scope, timing)) if scope != Scope::Request && !effects.is_decided() => {
-                    // An item keeps the error that an earlier rule gave it.
-                    let keys = selected.filter_map(|subject| ItemKey::of(subject, scope));
-                    let keys: Vec<ItemKey> = keys.filter(|key| !effects.errors.0.contains_key(key)).collect();
-                    let fires = !keys.is_empty() && self.draw();
+                // The API cannot return this error.
+                None => false,
+                Some((Scope::Request, _)) => {
+                    let fires = has_no_failure_yet && self.draw();
                     if fires {
-                        effects.errors.0.extend(keys.into_iter().map(|key| (key, (code, timing))));
+                        effects.refusal = Some(code);
                     }
                     fires
                 }
-                _ => false,
+                Some((scope, timing)) => {
+                    let items = self.items_without_error(subjects, scope, effects);
+                    let fires = !items.is_empty() && self.draw();
+                    if fires {
+                        effects.errors.0.extend(items.into_iter().map(|item| (item, (code, timing))));
+                    }
+                    fires
+                }
             },
         };
 
@@ -259,6 +259,17 @@ impl RuleEntry {
             self.hits += 1;
             effects.hits.push(Hit { rule: self.id, action: self.rule.action, until: self.until });
         }
+    }
+
+    /// Returns the items of a request that the rule selects and that have no error of an earlier rule. There are none if
+    /// such a rule has decided the outcome of the whole request.
+    fn items_without_error(&self, subjects: &[Subject], scope: Scope, effects: &Effects) -> Vec<ItemKey> {
+        if effects.is_decided() {
+            return Vec::new();
+        }
+        let selected = subjects.iter().filter(|subject| self.rule.selector.matches_subject(subject));
+        let items = selected.filter_map(|subject| ItemKey::of(subject, scope));
+        items.filter(|item| !effects.errors.0.contains_key(item)).collect()
     }
 
     /// Decides if the rule fires for the next request that it can affect.

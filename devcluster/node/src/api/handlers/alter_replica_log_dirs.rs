@@ -9,16 +9,20 @@
 
 use std::path::Path;
 
+use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::PartitionId;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
 };
-use kr_wire::messages::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse};
+use kr_wire::messages::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, TopicName};
 use kr_wire::topic_ref::TopicRef;
 
 use crate::broker::driver::BrokerDriver;
+use crate::broker::replica::Replicas;
 use crate::log_dirs::LogDirs;
+use crate::partition_key::PartitionKey;
 use crate::request::{Answer, Context};
 
 /// Handles AlterReplicaLogDirs.
@@ -37,23 +41,12 @@ pub(crate) fn handle(
         let to = Path::new(dir.path.as_str());
         for topic in &dir.topics {
             let partitions = topic.partitions.iter().map(|index| {
-                let found =
-                    replicas.find_partition(image, &TopicRef::Name(topic.name.0.clone()), (*index).into());
-                let code = match (check_dir(dirs, to), found) {
-                    (Err(code), _) => code,
-                    (Ok(()), Ok(key)) => {
+                let code = match replica_to_move(image, replicas, dirs, (&topic.name, (*index).into()), to) {
+                    Ok(key) => {
                         moves.push((key, to.to_owned()));
                         ErrorCode::NONE
                     }
-                    (Ok(()), Err(code)) => {
-                        // The replica is not on this broker. If it is created later, it goes to the requested directory.
-                        dirs.want(topic.name.as_str(), (*index).into(), to.to_owned());
-                        if code == ErrorCode::NOT_LEADER_OR_FOLLOWER {
-                            ErrorCode::REPLICA_NOT_AVAILABLE
-                        } else {
-                            code
-                        }
-                    }
+                    Err(code) => code,
                 };
                 AlterReplicaLogDirPartitionResult::default()
                     .with_partition_index(*index)
@@ -72,6 +65,25 @@ pub(crate) fn handle(
         driver.replica_driver().move_log(key, &to);
     }
     Answer::now(ResponseKind::AlterReplicaLogDirs(response))
+}
+
+/// Checks the target directory, and returns the replica to move there. A replica that is not on this broker is an error,
+/// but it goes to that directory if it is created later.
+fn replica_to_move(
+    image: &Image,
+    replicas: &Replicas,
+    dirs: &mut LogDirs,
+    (topic, partition): (&TopicName, PartitionId),
+    to: &Path,
+) -> Result<PartitionKey, ErrorCode> {
+    check_dir(dirs, to)?;
+    let code = match replicas.find_partition(image, &TopicRef::Name(topic.0.clone()), partition) {
+        Ok(key) => return Ok(key),
+        Err(ErrorCode::NOT_LEADER_OR_FOLLOWER) => ErrorCode::REPLICA_NOT_AVAILABLE,
+        Err(code) => code,
+    };
+    dirs.want(topic.as_str(), partition, to.to_owned());
+    Err(code)
 }
 
 /// Checks that a directory exists and works.

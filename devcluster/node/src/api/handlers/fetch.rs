@@ -44,23 +44,11 @@ pub(crate) fn handle(
 
     let max_wait = std::time::Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let quota = view.quotas.of(ctx, QuotaKind::Fetch);
-    let allowed_bytes = view.quotas.max_fetch_bytes(quota.as_ref(), now.mono);
-    let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes).min(allowed_bytes);
+    let bytes_within_quota = view.quotas.max_fetch_bytes(quota.as_ref(), now.mono);
+    let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes).min(bytes_within_quota);
 
-    let access = view.access(ctx);
-    // A follower needs the rights of a broker, which are checked once. A consumer needs Read on each topic.
-    let follower = request.replica.filter(|replica| replica.id.0 >= 0);
-    let follower_access = follower.map(|_| access.require_broker());
-    let target = |(topic, asked): (TopicRef, FetchPartition)| {
-        let allowed = match (ctx.injected_error(&topic, asked.index, Timing::Before), follower_access) {
-            (Some(code), _) => Err(code),
-            (None, Some(allowed)) => allowed.map_err(|_| ErrorCode::TOPIC_AUTHORIZATION_FAILED),
-            (None, None) => access.require_on_topic(AclOperation::Read, &topic, view.image),
-        };
-        let target = replicas.fetch_target(view.image, topic, asked);
-        Target { found: allowed.and(target.found), ..target }
-    };
-    let targets = plan.partitions.into_iter().map(target).collect();
+    let is_follower = request.replica.is_some_and(|replica| replica.id.0 >= 0);
+    let targets = targets(view, replicas, ctx, is_follower, plan.partitions);
 
     let wait = FetchWait {
         deadline: now.mono + max_wait,
@@ -70,7 +58,7 @@ pub(crate) fn handle(
         replica: request.replica,
         isolation: request.isolation_level,
         rack: request.rack.clone(),
-        min_bytes: usize::try_from(request.min_bytes.min(allowed_bytes)).unwrap_or(0),
+        min_bytes: usize::try_from(request.min_bytes.min(bytes_within_quota)).unwrap_or(0),
         max_bytes: usize::try_from(max_bytes).unwrap_or(0),
         session_id: plan.session_id,
         incremental: plan.incremental,
@@ -84,4 +72,35 @@ pub(crate) fn handle(
     }
     let give_up = max_wait.is_zero() || !plan.may_wait;
     complete_fetch(view, replicas, ctx.token, wait, give_up)
+}
+
+/// Looks up the partitions of a fetch. A partition has an error instead if one is injected or the sender may not read it.
+fn targets(
+    view: &ClusterView<'_>,
+    replicas: &Replicas,
+    ctx: &Context,
+    is_follower: bool,
+    partitions: Vec<(TopicRef, FetchPartition)>,
+) -> Vec<Target> {
+    let access = view.access(ctx);
+    // A follower needs the rights of a broker, which are checked once. A consumer needs Read on each topic.
+    let follower_access = is_follower.then(|| access.require_broker());
+
+    let mut targets = Vec::with_capacity(partitions.len());
+    for (topic, asked) in partitions {
+        let allowed = if let Some(code) = ctx.injected_error(&topic, asked.index, Timing::Before) {
+            Err(code)
+        } else if let Some(allowed) = follower_access {
+            allowed.map_err(|_| ErrorCode::TOPIC_AUTHORIZATION_FAILED)
+        } else {
+            access.require_on_topic(AclOperation::Read, &topic, view.image)
+        };
+
+        let mut target = replicas.fetch_target(view.image, topic, asked);
+        if let Err(code) = allowed {
+            target.found = Err(code);
+        }
+        targets.push(target);
+    }
+    targets
 }

@@ -72,57 +72,80 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
 
     let quota = view.quotas.of(ctx, QuotaKind::Fetch);
     request.max_bytes = request.max_bytes.min(view.quotas.max_fetch_bytes(quota.as_ref(), view.now.mono));
-    // `None` stands for acknowledgements of an unknown type. They are kept, so that they get an error.
-    let has_acknowledgements = |(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty());
-    let acknowledgements: Vec<Asked> =
-        acknowledgements!(request.topics).filter(has_acknowledgements).collect();
+    let mut acknowledgements = sent_acknowledgements(&request);
 
     let change = session_change(&request, !acknowledgements.is_empty());
+    let added = newly_added(&change, driver.shares.sessions.partitions(&member));
     let max_sessions = view.configs().broker_i64("group.share.max.share.sessions");
     let max_sessions = usize::try_from(max_sessions).unwrap_or(usize::MAX);
-    let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-    let deadline = view.now.mono + max_wait;
-
-    // The response names the partitions that are new in the session, so they are found before it is updated.
-    let known = if change.epoch == BEGINS { &[] } else { driver.shares.sessions.partitions(&member) };
-    let is_new = |key: &PartitionKey| !known.contains(key) && !change.forgotten.contains(key);
-    let added = change.added.iter().copied().filter(is_new).collect();
-    let partitions = driver.shares.sessions.fetch(&member, conn, change, max_sessions);
+    let session_partitions = driver.shares.sessions.fetch(&member, conn, change, max_sessions);
 
     let ends_session = request.share_session_epoch == ENDS;
+    let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let access = view.access(ctx);
     let denial = |key: &PartitionKey| {
         let topic = TopicRef::Id(key.topic);
-        let denied = || access.require_on_topic(AclOperation::Read, &topic, view.image).err();
-        ctx.injected_error(&topic, key.partition, Timing::Before).or_else(denied).map(|code| (*key, code))
+        let injected = ctx.injected_error(&topic, key.partition, Timing::Before);
+        injected.or_else(|| access.require_on_topic(AclOperation::Read, &topic, view.image).err())
     };
-    let (stage, mut acknowledgements) = match partitions {
+    let stage = match session_partitions {
         // This error is delayed, so that the member does not repeat the request at once.
-        Err(code) if code == ErrorCode::SHARE_SESSION_LIMIT_REACHED => {
-            (Stage::Refused { code, at: deadline }, Vec::new())
+        Err(code @ ErrorCode::SHARE_SESSION_LIMIT_REACHED) => {
+            acknowledgements.clear();
+            Stage::Refused { code, at: view.now.mono + max_wait }
         }
         Err(code) => return refused(code),
-        Ok(_) if ends_session || request.is_renew_ack => (Stage::Fetched(Vec::new()), acknowledgements),
+        Ok(_) if ends_session || request.is_renew_ack => Stage::Fetched(Vec::new()),
         Ok(partitions) => {
             let mut wait = ShareFetchWait { added, ..wait(view, &request, &member, partitions) };
-            wait.partitions.retain(|key| {
-                let Some(denied) = denial(key) else { return true };
-                wait.denied.push(denied);
-                false
-            });
-            (Stage::Fetching(wait), acknowledgements)
+            separate_denied_partitions(&mut wait, denial);
+            Stage::Fetching(wait)
         }
     };
-
-    // Acknowledgements for denied partitions get the error and are not applied.
-    let mut outcomes = Outcomes::default();
-    outcomes.codes.extend(acknowledgements.iter().filter_map(|(key, _)| denial(key)));
-    acknowledgements.retain(|(key, _)| !outcomes.codes.contains_key(key));
+    let outcomes = reject_denied_acknowledgements(&mut acknowledgements, denial);
 
     let renews = request.is_renew_ack;
     let request = ShareRequest { member, local: ctx.local.clone(), outcomes, ends_session, stage };
     let request = NewShareRequest { request, acknowledgements, renews, is_late: max_wait.is_zero() };
     driver.begin_share_request(ctx.token, request)
+}
+
+/// Returns the partitions of a request that have acknowledgements. Those of an unknown type are kept as `None`, so that
+/// they get an error.
+fn sent_acknowledgements(request: &ShareFetchRequest) -> Vec<Asked> {
+    let has_acknowledgements = |(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty());
+    acknowledgements!(request.topics).filter(has_acknowledgements).collect()
+}
+
+/// Returns the partitions that a change adds to a session with the partitions `before`. The response names them even
+/// without records.
+fn newly_added(change: &SessionChange, before: &[PartitionKey]) -> Vec<PartitionKey> {
+    let known = if change.epoch == BEGINS { &[] } else { before };
+    let is_new = |key: &PartitionKey| !known.contains(key) && !change.forgotten.contains(key);
+    change.added.iter().copied().filter(is_new).collect()
+}
+
+/// Moves the partitions for which `denial` returns an error from those to fetch to the denied ones.
+fn separate_denied_partitions(
+    wait: &mut ShareFetchWait,
+    denial: impl Fn(&PartitionKey) -> Option<ErrorCode>,
+) {
+    wait.partitions.retain(|key| {
+        let Some(code) = denial(key) else { return true };
+        wait.denied.push((*key, code));
+        false
+    });
+}
+
+/// Removes the acknowledgements of the partitions for which `denial` returns an error, and returns these errors.
+fn reject_denied_acknowledgements(
+    acknowledgements: &mut Vec<Asked>,
+    denial: impl Fn(&PartitionKey) -> Option<ErrorCode>,
+) -> Outcomes {
+    let mut outcomes = Outcomes::default();
+    outcomes.codes.extend(acknowledgements.iter().filter_map(|(key, _)| Some((*key, denial(key)?))));
+    acknowledgements.retain(|(key, _)| !outcomes.codes.contains_key(key));
+    outcomes
 }
 
 fn session_change(request: &ShareFetchRequest, has_acknowledgements: bool) -> SessionChange {

@@ -147,7 +147,10 @@ impl ReplicaDriver<'_> {
                 let (_, max_bytes_per_second) = self.cleaner_limits(usize::try_from(threads).unwrap_or(1));
                 self.hand_to_driver(key, cleaning, max_bytes_per_second);
             }
-            Ok((cleaning, CleaningStep::Working { .. })) => self.hand_to_driver(key, cleaning, f64::MAX),
+            Ok((cleaning, CleaningStep::Working { .. })) => {
+                let unlimited_rate = f64::MAX;
+                self.hand_to_driver(key, cleaning, unlimited_rate);
+            }
             Err(error) => {
                 partition.log.end_cleaning();
                 // An I/O error may be temporary, but corrupt data stays unreadable.

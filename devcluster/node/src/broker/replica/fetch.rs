@@ -52,25 +52,20 @@ pub(crate) fn follower_progress(
     for target in targets {
         let Ok(key) = target.found else { continue };
         let Some(partition) = replicas.get(key) else { continue };
-        // Only a valid position in a log that agrees with the leader's counts as progress.
-        if check(partition, target, Some(replica), FIRST_WITH_LEADER).is_err()
-            || diverging(partition, &target.asked).is_some()
-            || target.asked.fetch_offset < partition.log.start_offset()
-            || target.asked.fetch_offset > partition.log.end_offset()
-        {
+        if !is_valid_position(partition, target, replica) {
             continue;
         }
 
         let Some(progress) = partition.leader().and_then(|l| l.followers.get(replica.id)) else {
             continue;
         };
-        let moved = progress.log_end != Some(target.asked.fetch_offset)
+        let has_moved = progress.log_end != Some(target.asked.fetch_offset)
             || progress.log_start != target.asked.log_start_offset
             || progress.broker_epoch != replica.epoch;
-        let out_of_sync = !partition.assignment.isr.contains(&replica.id);
+        let is_outside_isr = !partition.assignment.isr.contains(&replica.id);
 
-        // Without progress, only the time of the fetch is updated, and no waiting request needs to be checked.
-        let partition = if moved { replicas.touch(key) } else { replicas.untouched(key) };
+        // `touch` has the waiting requests checked again. That is needless if only the time of the fetch is updated.
+        let partition = if has_moved { replicas.touch(key) } else { replicas.untouched(key) };
         let Some(partition) = partition else { continue };
         let asked = &target.asked;
         partition.follower_fetched(
@@ -81,13 +76,22 @@ pub(crate) fn follower_progress(
             now,
         );
 
-        if moved {
+        if has_moved {
             replicas.advance_high_watermark(view, key);
         }
-        if out_of_sync {
+        if is_outside_isr {
             replicas.try_expand_isr(view, key, replica.id);
         }
     }
+}
+
+/// Returns true if a follower fetches from this leader at an offset within the log, and its log has not diverged. Only
+/// such a fetch counts as progress.
+fn is_valid_position(partition: &Partition, target: &Target, follower: FetchReplica) -> bool {
+    // The version matters only for consumers.
+    check(partition, target, Some(follower), FIRST_WITH_LEADER).is_ok()
+        && diverging(partition, &target.asked).is_none()
+        && (partition.log.start_offset()..=partition.log.end_offset()).contains(&target.asked.fetch_offset)
 }
 
 /// Reads the partitions of a fetch, and answers it if it has enough data, an error or a redirection, or if `give_up`
@@ -213,34 +217,33 @@ fn fetch_partition(
         return answer;
     }
 
+    let is_consumer = wait.replica.is_none();
     let from = target.asked.fetch_offset;
     if from < partition.log.start_offset() || from > partition.log.end_offset() {
         // Only a follower learns the range of the log.
         answer.error = ErrorCode::OFFSET_OUT_OF_RANGE;
-        return if wait.replica.is_some() { answer } else { failed(answer.error) };
+        return if is_consumer { failed(answer.error) } else { answer };
     }
-    if wait.replica.is_none()
-        && let Some(follower) = nearest_follower(view, partition, &wait.rack, from)
-    {
+    if is_consumer && let Some(follower) = nearest_follower(view, partition, &wait.rack, from) {
         answer.preferred_read_replica = Some(follower);
         return answer;
     }
 
-    let bound = wait.bound(partition);
-    if from < bound {
+    let visible_end = wait.bound(partition);
+    if from < visible_end {
         let max_bytes = usize::try_from(target.asked.max_bytes).unwrap_or(0).min(bytes_left);
-        let span = Span { from, below: bound, max_bytes, at_least_one };
+        let span = Span { from, below: visible_end, max_bytes, at_least_one };
         // Records requested by a follower may be truncated while they are being sent, so they are not sent from the
         // file.
-        let in_file_from = if wait.replica.is_none() { SENT_FROM_FILE_BYTES } else { usize::MAX };
-        match partition.log.slice(span, in_file_from) {
+        let min_bytes_from_file = if is_consumer { SENT_FROM_FILE_BYTES } else { usize::MAX };
+        match partition.log.slice(span, min_bytes_from_file) {
             Ok(records) => answer.records = Some(records),
             Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
         }
     }
 
-    if wait.replica.is_none() && wait.isolation == IsolationLevel::ReadCommitted {
-        match aborted(partition, from, answer.records.as_ref(), bound) {
+    if is_consumer && wait.isolation == IsolationLevel::ReadCommitted {
+        match aborted(partition, from, answer.records.as_ref(), visible_end) {
             Ok(aborted) => answer.aborted_transactions = Some(aborted),
             Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
         }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_log::AppendError;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     FetchPartitionResponse, FetchReplica, FetchRequest, FetchResponse, FetchTopic, ForgottenTopic,
@@ -15,12 +16,13 @@ use kr_wire::fetch::{
 };
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
-use kr_wire::time::Mono;
+use kr_wire::time::{Mono, Now};
 use kr_wire::topic_ref::TopicRef;
 
 use super::ReplicaDriver;
 use super::partition::Partition;
 use super::sessions::FetchPosition;
+use crate::config::Settings;
 use crate::network::advertised::node_endpoint;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use crate::partition_key::PartitionKey;
@@ -157,6 +159,28 @@ impl Fetcher {
         }
     }
 
+    /// Adopts the session id of a response, and moves to the epoch of the next request. Id 0 means that the leader has
+    /// opened no session.
+    fn continue_session(&mut self, session_id: i32) {
+        self.session_id = session_id;
+        self.is_session_refused = session_id == 0;
+        // Epoch 0 asks for a new session, so the epochs of a session wrap around to 1.
+        self.session_epoch =
+            if self.is_session_refused { 0 } else { self.session_epoch.checked_add(1).unwrap_or(1) };
+    }
+
+    /// Returns the pause of a partition after an error.
+    ///
+    /// A new leader may learn of its partition a moment after its followers. The profile `fast` therefore starts with a
+    /// short pause, which doubles with each refusal.
+    fn backoff(&self, settings: &Settings) -> Duration {
+        if !settings.hints || self.refusals == 0 {
+            return settings.replica_fetch_backoff;
+        }
+        let growing = FIRST_BACKOFF.saturating_mul(2_u32.saturating_pow(self.refusals - 1));
+        growing.min(settings.replica_fetch_backoff)
+    }
+
     /// Forgets the session, so that the next request contains all partitions.
     fn forget_session(&mut self) {
         self.changed.extend(std::mem::take(&mut self.in_session).into_keys());
@@ -218,6 +242,29 @@ fn changes(
         rack: StrBytes::new(),
         ..FetchRequest::default()
     }
+}
+
+/// Appends the records of a leader's answer, and adopts its log start offset and high watermark.
+fn append_from_leader(
+    partition: &mut Partition,
+    answer: &FetchPartitionResponse,
+    now: Now,
+) -> Result<(), AppendError> {
+    if let Some(records) = &answer.records
+        && !records.is_empty()
+    {
+        partition.log.append_as_follower(records, partition.assignment.leader_epoch, now)?;
+    }
+    if let Some(start) = answer.log_start_offset
+        && start > partition.log.start_offset()
+    {
+        partition.log.advance_start(start)?;
+        partition.lift_high_watermark_to_start();
+    }
+    if let Some(high_watermark) = answer.high_watermark {
+        partition.follow_high_watermark(high_watermark);
+    }
+    Ok(())
 }
 
 /// Returns the position from which to fetch a partition.
@@ -395,21 +442,17 @@ impl ReplicaDriver<'_> {
             return;
         }
 
-        fetcher.session_id = response.session_id;
-        fetcher.session_epoch = match response.session_id {
-            0 => 0,
-            _ if fetcher.session_epoch == i32::MAX => 1,
-            _ => fetcher.session_epoch + 1,
-        };
-        let is_sessionless = response.session_id == 0;
-        fetcher.is_session_refused = is_sessionless;
+        fetcher.continue_session(response.session_id);
+        let is_sessionless = fetcher.is_session_refused;
 
         let mut answers = response.topics.iter().flat_map(|topic| &topic.partitions);
-        let has_refusal = answers.any(|answer| !answer.error.is_ok());
-        fetcher.refusals = fetcher.refusals.saturating_add(has_refusal.into());
+        if answers.any(|answer| !answer.error.is_ok()) {
+            fetcher.refusals = fetcher.refusals.saturating_add(1);
+        }
         self.copy(leader, response);
-        // Without a session, the next request must repeat all partitions. They are removed only now, because they are
-        // needed to interpret the response.
+
+        // Without a session, the next request must repeat all partitions. `copy` still needed their entries in
+        // `in_session`, so these are removed only now.
         if is_sessionless && let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) {
             fetcher.changed.extend(std::mem::take(&mut fetcher.in_session).into_keys());
         }
@@ -439,11 +482,11 @@ impl ReplicaDriver<'_> {
         }
         let Some(partition) = replicas.partitions.get(&key) else { return };
 
-        // The response is outdated, because the leader epoch or the log has changed since the request.
-        if asked.current_leader_epoch != Some(partition.assignment.leader_epoch)
+        let is_outdated = asked.current_leader_epoch != Some(partition.assignment.leader_epoch)
             || asked.fetch_offset != partition.log.end_offset()
-            || partition.is_leader()
-        {
+            || partition.is_leader();
+        if is_outdated {
+            // The partition has changed since the request, so the next one asks for it again.
             fetcher.changed.insert(key);
             return;
         }
@@ -461,13 +504,7 @@ impl ReplicaDriver<'_> {
             fetcher.partitions.insert(key, State::Fenced);
             fetcher.changed.insert(key);
         } else {
-            let longest = self.env.settings.replica_fetch_backoff;
-            // A new leader may learn of its partition a moment after its followers. The profile `fast` therefore starts
-            // with a short pause, which doubles with each refusal.
-            let growing =
-                FIRST_BACKOFF.saturating_mul(2_u32.saturating_pow(fetcher.refusals.saturating_sub(1)));
-            let retries_early = self.env.settings.hints && fetcher.refusals > 0;
-            let backoff = if retries_early { growing.min(longest) } else { longest };
+            let backoff = fetcher.backoff(&self.env.settings);
             fetcher.pause(key, self.env.now.mono + backoff);
         }
     }
@@ -475,42 +512,32 @@ impl ReplicaDriver<'_> {
     /// Appends records from the leader and adopts its log start offset and high watermark, or truncates the log where it
     /// diverges. Returns `false` only if the batches are invalid. A storage error is handled here.
     fn copy_records(&mut self, key: PartitionKey, answer: &FetchPartitionResponse) -> bool {
-        let now = self.env.now;
-        #[cfg(feature = "mutants")]
-        let by_high_watermark = self.env.config.mutants.truncate_to_high_watermark;
         let Some(partition) = self.replicas.touch(key) else { return true };
         let label = format!("{}-{}", partition.topic, key.partition);
         let recovery_point = partition.log.recovery_point();
 
-        // The closure catches the errors, because the checkpoint below must be written even after a failure.
-        let result = (|| {
-            if let Some(diverging) = answer.diverging_epoch {
+        // The checkpoint must be written even after a failure, so the result is handled afterwards.
+        let result = match answer.diverging_epoch {
+            Some(diverging) => {
                 let to = partition.divergence_point(diverging.epoch, diverging.end_offset);
                 #[cfg(feature = "mutants")]
-                let to = if by_high_watermark { partition.high_watermark() } else { to };
-                return partition.truncate(to).map_err(kr_log::AppendError::Storage);
+                let to = if self.env.config.mutants.truncate_to_high_watermark {
+                    partition.high_watermark()
+                } else {
+                    to
+                };
+                partition.truncate(to).map_err(AppendError::Storage)
             }
-            if let Some(records) = answer.records.as_ref().filter(|r: &&Bytes| !r.is_empty()) {
-                partition.log.append_as_follower(records, partition.assignment.leader_epoch, now)?;
-            }
-            if let Some(start) = answer.log_start_offset.filter(|s| *s > partition.log.start_offset()) {
-                partition.log.advance_start(start)?;
-                partition.lift_high_watermark_to_start();
-            }
-            if let Some(high_watermark) = answer.high_watermark {
-                partition.follow_high_watermark(high_watermark);
-            }
-            Ok(())
-        })();
-
-        let went_back = partition.log.recovery_point() < recovery_point;
-        if went_back {
+            None => append_from_leader(partition, answer, self.env.now),
+        };
+        let was_truncated = partition.log.recovery_point() < recovery_point;
+        if was_truncated {
             self.checkpoint_truncation();
         }
 
         match result {
             Ok(()) => true,
-            Err(kr_log::AppendError::Storage(error)) => {
+            Err(AppendError::Storage(error)) => {
                 self.storage_failed(&error, &format!("write the log of {label}"));
                 true
             }

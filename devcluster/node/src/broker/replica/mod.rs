@@ -294,18 +294,7 @@ impl Replicas {
         }
 
         // The offsets are read now, and written only after the logs are on disk.
-        let mut checkpoints = Vec::new();
-        for dir in dirs {
-            let cleaned = self.offsets_in(dir, |p| p.log.cleaned_to());
-            let starts = (layout::LOG_START_CHECKPOINT, self.offsets_in(dir, inner_start));
-            let ends =
-                (layout::RECOVERY_POINT_CHECKPOINT, self.offsets_in(dir, |p| Some(p.log.end_offset())));
-            let marks =
-                (layout::HIGH_WATERMARK_CHECKPOINT, self.offsets_in(dir, |p| Some(p.high_watermark())));
-            let cleaned = (!cleaned.is_empty()).then_some((layout::CLEANER_CHECKPOINT, cleaned));
-            let all = [marks, starts, ends].into_iter().chain(cleaned);
-            checkpoints.extend(all.map(|(file, offsets)| (dir.join(file), offsets)));
-        }
+        let checkpoints: Vec<_> = dirs.iter().flat_map(|dir| self.final_checkpoints(dir)).collect();
 
         // One sync for each directory is much faster than one for each log.
         for (_, partition) in std::mem::take(&mut self.partitions) {
@@ -323,7 +312,7 @@ impl Replicas {
             let _ = disk.remove_dir_all(&delayed_deletions);
         }
 
-        // The file of a clean shutdown must not overtake the checkpoints.
+        // The checkpoints must be durable before the clean-shutdown file is written.
         for dir in dirs {
             disk.sync_dir(dir).map_err(|source| LogError::Io {
                 action: "sync",
@@ -332,6 +321,25 @@ impl Replicas {
             })?;
         }
         Ok(())
+    }
+
+    /// Returns the paths and contents of the checkpoints for a clean start from a directory.
+    fn final_checkpoints(&self, dir: &Path) -> Vec<(PathBuf, Offsets)> {
+        let high_watermarks = self.offsets_in(dir, |p| Some(p.high_watermark()));
+        let log_starts = self.offsets_in(dir, inner_start);
+        // After a clean shutdown, each log is durable up to its end.
+        let recovery_points = self.offsets_in(dir, |p| Some(p.log.end_offset()));
+        let mut checkpoints = vec![
+            (dir.join(layout::HIGH_WATERMARK_CHECKPOINT), high_watermarks),
+            (dir.join(layout::LOG_START_CHECKPOINT), log_starts),
+            (dir.join(layout::RECOVERY_POINT_CHECKPOINT), recovery_points),
+        ];
+
+        let cleaned = self.offsets_in(dir, |p| p.log.cleaned_to());
+        if !cleaned.is_empty() {
+            checkpoints.push((dir.join(layout::CLEANER_CHECKPOINT), cleaned));
+        }
+        checkpoints
     }
 }
 

@@ -3,7 +3,7 @@
 //!
 //! If a restart interrupts a move, it starts again with a new copy.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use kr_log::layout::{self, DirState};
@@ -138,7 +138,6 @@ impl ReplicaDriver<'_> {
     /// Replaces a log by its complete copy, and schedules the deletion of the original. Nothing is appended during this
     /// call. Does nothing while the log is being cleaned; the next tick tries again.
     fn finish_move(&mut self, key: PartitionKey) -> Result<(), LogError> {
-        let now = self.env.now;
         let replicas = &mut *self.replicas;
         let Some(partition) = replicas.partitions.get(&key).filter(|p| !p.log.is_being_cleaned()) else {
             return Ok(());
@@ -152,31 +151,42 @@ impl ReplicaDriver<'_> {
 
         // The copy is closed, gets the directory name of a regular log, and is opened again.
         let Some(copy) = replicas.moves.copies.remove(&key) else { return Ok(()) };
-        let from = copy.log.dir().to_owned();
-        copy.log.close(true)?;
-        let to = from.with_file_name(layout::partition_dir(&topic, key.partition));
-        if self.env.disk.exists(&from) {
-            let io = |action| {
-                let path = from.clone();
-                move |source| LogError::Io { action, path, source }
-            };
-            self.env.disk.rename(&from, &to).map_err(io("rename"))?;
-            self.env.disk.sync_dir(to.parent().unwrap_or(&to)).map_err(io("sync"))?;
-        }
-
-        let open = self.open_at(key, to, config, end);
+        let dir = self.close_and_rename(copy.log, &layout::partition_dir(&topic, key.partition))?;
+        let open = self.open_at(key, dir, config, end);
         let (mut log, _) =
             Log::open(OpenLog { clean: true, log_start: Some(start), high_watermark, ..open })?;
         if let Some(offset) = cleaned_to {
             log.set_cleaned_to(offset);
         }
 
-        let id = self.env.random_uuid();
+        self.replace_log(key, log)
+    }
+
+    /// Closes a log, and durably gives its directory a new name in the same parent. Returns the new path.
+    fn close_and_rename(&self, log: Log, name: &str) -> Result<PathBuf, LogError> {
+        let from = log.dir().to_owned();
+        let to = from.with_file_name(name);
+        let clean = true;
+        log.close(clean)?;
+
+        // A log that was never written has no directory.
+        if self.env.disk.exists(&from) {
+            let io_error = |action, source| LogError::Io { action, path: from.clone(), source };
+            self.env.disk.rename(&from, &to).map_err(|error| io_error("rename", error))?;
+            self.env.disk.sync_dir(to.parent().unwrap_or(&to)).map_err(|error| io_error("sync", error))?;
+        }
+        Ok(to)
+    }
+
+    /// Gives a partition a log that is completely on disk, and schedules the deletion of the original.
+    fn replace_log(&mut self, key: PartitionKey, log: Log) -> Result<(), LogError> {
+        let deletion_id = self.env.random_uuid();
         let Some(partition) = self.replicas.touch(key) else { return Ok(()) };
         partition.segments_flushed = log.segment_count();
-        partition.flushed_at = now.mono;
-        let old = std::mem::replace(&mut partition.log, log);
-        if let Some(dir) = old.mark_deleted(id)? {
+        partition.flushed_at = self.env.now.mono;
+        let original = std::mem::replace(&mut partition.log, log);
+
+        if let Some(dir) = original.mark_deleted(deletion_id)? {
             // After a crash, the original must not be taken for the log that has the next records.
             let parent = dir.parent().unwrap_or(&dir);
             let synced = self.env.disk.sync_dir(parent);

@@ -20,7 +20,7 @@ use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
 use super::Replicas;
-use super::partition::NotWritable;
+use super::partition::{NotWritable, Partition};
 use super::verified::{FirstWrite, RefusedPartitions};
 use super::waits::{Owner, ProduceWait};
 use crate::access::Access;
@@ -58,11 +58,7 @@ pub(crate) fn append(
     refused_writes: &RefusedPartitions,
 ) -> Answer {
     let access = view.access(ctx);
-    let request_error = match request.acks {
-        _ if !allows_transaction(&access, request) => Some(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED),
-        -1..=1 => None,
-        _ => Some(ErrorCode::INVALID_REQUIRED_ACKS),
-    };
+    let request_error = check_request(&access, request).err();
     let writing = Writing { ctx, acks: request.acks, refused_writes };
 
     let throttle_time_ms = throttle_millis(ctx.throttle_time);
@@ -73,15 +69,20 @@ pub(crate) fn append(
             .or_else(|| access.require_on_topic(AclOperation::Write, &topic.topic, view.image).err());
         let mut answers = Vec::with_capacity(topic.partitions.len());
         for partition in &topic.partitions {
-            let position = (response.topics.len(), answers.len());
             let injected =
                 |timing| ctx.injected_error(&topic.topic, partition.index, timing).map(Failure::injected);
-            let appended = match injected(Timing::Before).or_else(|| topic_error.map(Failure::code)) {
-                Some(failure) => Err(failure),
-                None => produce(view, replicas, &writing, &topic.topic, partition),
+            let produced = if let Some(failure) = injected(Timing::Before) {
+                Err(failure)
+            } else if let Some(code) = topic_error {
+                Err(Failure::code(code))
+            } else {
+                produce(view, replicas, &writing, &topic.topic, partition)
             };
-            answers.push(match appended {
-                Ok((answer, key, epoch, end)) => {
+
+            answers.push(match produced {
+                Ok(Produced { answer, key, epoch, end }) => {
+                    // The result of the replication goes to this position in the response.
+                    let position = (response.topics.len(), answers.len());
                     replicating.push(Replicating { key, end, epoch, position });
                     // A fault rule may report an error although the batch was appended.
                     injected(Timing::After).map_or(answer, |failure| failure.answer(partition))
@@ -104,6 +105,17 @@ pub(crate) fn append(
     Answer::Later
 }
 
+/// Checks the conditions that apply to all partitions of a request.
+fn check_request(access: &Access<'_>, request: &ProduceRequest) -> Result<(), ErrorCode> {
+    if !allows_transaction(access, request) {
+        return Err(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    }
+    if !(-1..=1).contains(&request.acks) {
+        return Err(ErrorCode::INVALID_REQUIRED_ACKS);
+    }
+    Ok(())
+}
+
 fn encode(response: &ProduceResponse, correlation_id: i32, version: i16) -> Answer {
     let errors = response.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.error);
     Answer::encoded(response.encode(correlation_id, version)).with_errors(errors)
@@ -116,16 +128,24 @@ struct Writing<'a> {
     refused_writes: &'a RefusedPartitions,
 }
 
-/// Checks the batch for one partition, appends it, and advances the high watermark if possible. Returns the answer with
-/// the partition, leader epoch and end offset that are needed to wait for its replication.
+/// Answer for an appended batch, with the data that is needed to wait for its replication.
+struct Produced {
+    answer: ProducePartitionResponse,
+    key: PartitionKey,
+    epoch: LeaderEpoch,
+    /// Offset after the batch.
+    end: Offset,
+}
+
+/// Checks the batch for one partition, appends it, and advances the high watermark if possible.
 fn produce(
     view: &ClusterView<'_>,
     replicas: &mut Replicas,
     writing: &Writing<'_>,
     topic: &TopicRef,
     partition: &ProducePartition,
-) -> Result<(ProducePartitionResponse, PartitionKey, LeaderEpoch, Offset), Failure> {
-    let Writing { ctx, acks, .. } = *writing;
+) -> Result<Produced, Failure> {
+    let ctx = writing.ctx;
     let key = replicas.find_partition(view.image, topic, partition.index)?;
     if let Some(code) = writing.refused_writes.get(&key) {
         return Err(Failure::unconfirmed(*code, ctx.version));
@@ -136,45 +156,26 @@ fn produce(
     let header = check_batch(records, ctx.version)?;
 
     let now = view.now;
-    let Some(partition_state) = replicas.touch(key) else {
+    let Some(replica) = replicas.touch(key) else {
         return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
     };
-    // As in Kafka, only this client id may write to internal topics.
-    if topic_name::is_internal(&partition_state.topic) && ctx.client_id != "__admin_client" {
-        return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
-    }
-
-    let log_start = partition_state.log.start_offset();
-    let needs_min_isr = acks == -1;
-    partition_state.writable(needs_min_isr).map_err(|why| match why {
-        NotWritable::NotLeader => Failure::code(ErrorCode::NOT_LEADER_OR_FOLLOWER),
-        NotWritable::NotEnoughReplicas => {
-            Failure { log_start: Some(log_start), ..Failure::code(ErrorCode::NOT_ENOUGH_REPLICAS) }
-        }
-    })?;
-
-    // A transactional batch may start a transaction in this partition, which must have been verified.
     let first_write = first_write(&header, ctx.version);
-    if let Some(write) = first_write {
-        let checked = partition_state.check_first_write(write);
-        checked.map_err(|code| Failure { log_start: Some(log_start), ..Failure::code(code) })?;
-    }
+    check_writable(replica, writing, first_write)?;
 
-    let epoch = partition_state.assignment.leader_epoch;
-    let appended = match partition_state.log.append_as_leader(records, epoch, Origin::Client, now) {
-        Ok(appended) => {
-            if let Some(write) = first_write {
-                partition_state.verified.transaction_began(write.producer);
-            }
-            appended
-        }
+    let log_start = replica.log.start_offset();
+    let epoch = replica.assignment.leader_epoch;
+    let appended = match replica.log.append_as_leader(records, epoch, Origin::Client, now) {
+        Ok(appended) => appended,
         Err(AppendError::Storage(error)) => {
-            let what = format!("write the log of {}-{}", partition_state.topic, key.partition);
+            let what = format!("write the log of {}-{}", replica.topic, key.partition);
             replicas.storage_errors.push((error, what));
             return Err(ErrorCode::KAFKA_STORAGE_ERROR.into());
         }
         Err(error) => return Err(Failure::append(&error, log_start)),
     };
+    if let Some(write) = first_write {
+        replica.verified.transaction_began(write.producer);
+    }
     replicas.advance_high_watermark(view, key);
 
     let answer = ProducePartitionResponse {
@@ -184,7 +185,32 @@ fn produce(
         log_start_offset: Some(appended.log_start),
         ..ProducePartitionResponse::default()
     };
-    Ok((answer, key, epoch, appended.last_offset + 1))
+    Ok(Produced { answer, key, epoch, end: appended.last_offset + 1 })
+}
+
+/// Checks that the sender may write to the topic, that this replica is a leader with enough replicas in sync, and that
+/// the transaction of a transactional batch (`first_write`) is open or verified.
+fn check_writable(
+    replica: &Partition,
+    writing: &Writing<'_>,
+    first_write: Option<FirstWrite>,
+) -> Result<(), Failure> {
+    // As in Kafka, only this client id may write to internal topics.
+    if topic_name::is_internal(&replica.topic) && writing.ctx.client_id != "__admin_client" {
+        return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
+    }
+
+    let with_log_start =
+        |code| Failure { log_start: Some(replica.log.start_offset()), ..Failure::code(code) };
+    let needs_min_isr = writing.acks == -1;
+    replica.writable(needs_min_isr).map_err(|why| match why {
+        NotWritable::NotLeader => Failure::code(ErrorCode::NOT_LEADER_OR_FOLLOWER),
+        NotWritable::NotEnoughReplicas => with_log_start(ErrorCode::NOT_ENOUGH_REPLICAS),
+    })?;
+    if let Some(write) = first_write {
+        replica.check_first_write(write).map_err(with_log_start)?;
+    }
+    Ok(())
 }
 
 fn await_replication(

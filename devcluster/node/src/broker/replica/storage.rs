@@ -43,6 +43,7 @@ impl ReplicaDriver<'_> {
         let mut is_stray = false;
         for dir in candidates {
             match partition_metadata::read(&*self.env.disk, &dir)? {
+                // A directory without a topic id is not taken as the log.
                 None => {}
                 Some(id) if id == key.topic && found.is_none() => found = Some(dir),
                 // The log belongs to a deleted topic of the same name. Or the node crashed after it had moved the log
@@ -61,7 +62,7 @@ impl ReplicaDriver<'_> {
             found = self.env.log_dirs.choose(topic, key.partition, assigned).map(|dir| dir.join(&name));
         }
         let Some(dir) = found else { return Ok(None) };
-        // New logs go to the directory with the fewest logs.
+        // The log is counted, because new logs go to the directory with the fewest logs.
         self.env.log_dirs.count(&dir);
         Ok(Some(LogLocation { dir, is_new, is_stray }))
     }

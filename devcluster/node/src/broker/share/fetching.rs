@@ -24,6 +24,12 @@ pub(crate) struct FetchedPartition {
     pub(crate) acquired: Vec<AcquiredRecords>,
 }
 
+impl FetchedPartition {
+    fn without_records(key: PartitionKey, code: ErrorCode) -> Self {
+        Self { key, code, records: Bytes::new(), acquired: Vec::new() }
+    }
+}
+
 /// Batches of the log from the next record to deliver on.
 struct Read {
     bytes: Bytes,
@@ -32,16 +38,15 @@ struct Read {
 
 impl ShareDriver<'_> {
     /// Acquires records for a member; `None` if it should wait for more. It does not wait if a partition has an error, or
-    /// if `is_late` is set.
+    /// if its maximum wait time has passed (`is_late`).
     pub(super) fn fetch_for_member(
         &mut self,
         member: &ShareMember,
         wait: &ShareFetchWait,
         is_late: bool,
     ) -> Option<Vec<FetchedPartition>> {
-        let without_records =
-            |key, code| FetchedPartition { key, code, records: Bytes::new(), acquired: Vec::new() };
-        let mut fetched: Vec<_> = wait.denied.iter().map(|&(key, code)| without_records(key, code)).collect();
+        let mut fetched: Vec<_> =
+            wait.denied.iter().map(|&(key, code)| FetchedPartition::without_records(key, code)).collect();
 
         // All partitions are read first, because nothing may be acquired while the request waits for its minimum size.
         let mut readable = Vec::new();
@@ -51,23 +56,49 @@ impl ShareDriver<'_> {
             match self.read_for_group(&key, max_bytes) {
                 Ok(Some(read)) => readable.push((key, read)),
                 Ok(None) => {}
-                Err(code) => fetched.push(without_records(*partition, code)),
+                Err(code) => fetched.push(FetchedPartition::without_records(*partition, code)),
             }
         }
 
-        let size: usize = readable.iter().map(|(_, read)| read.bytes.len()).sum();
-        if fetched.is_empty() && !is_late && size < wait.min_bytes.max(1) {
+        let has_error = !fetched.is_empty();
+        let readable_bytes: usize = readable.iter().map(|(_, read)| read.bytes.len()).sum();
+        let has_enough = readable_bytes >= wait.min_bytes.max(1);
+        if !has_error && !has_enough && !is_late {
             return None;
         }
 
-        let mut records_left = wait.acquire.max_records;
+        self.acquire_from_partitions(readable, &wait.acquire, max_bytes, &mut fetched);
+        if fetched.is_empty() && !is_late {
+            return None;
+        }
+
+        // Partitions that are new in the session are named even without records.
+        for key in &wait.added {
+            if fetched.iter().all(|other| other.key != *key) {
+                fetched.push(FetchedPartition::without_records(*key, ErrorCode::NONE));
+            }
+        }
+        Some(fetched)
+    }
+
+    /// Acquires records from one partition after the other, until the maximum of the request is reached. Adds the
+    /// partitions with records or an error to `fetched`.
+    fn acquire_from_partitions(
+        &mut self,
+        readable: Vec<(ShareKey, Read)>,
+        request: &AcquireRequest,
+        max_bytes: usize,
+        fetched: &mut Vec<FetchedPartition>,
+    ) {
+        let mut records_left = request.max_records;
         for (key, read) in readable {
             if records_left <= 0 {
                 break;
             }
-            let request = AcquireRequest { max_records: records_left, ..wait.acquire.clone() };
+            let request = AcquireRequest { max_records: records_left, ..request.clone() };
             match self.acquire_for_member(&key, &request, read, max_bytes) {
-                Ok((records, acquired)) if !acquired.is_empty() => {
+                Ok((_, acquired)) if acquired.is_empty() => {}
+                Ok((records, acquired)) => {
                     records_left -= acquired.iter().map(|range| range.end.0 - range.first.0).sum::<i64>();
                     fetched.push(FetchedPartition {
                         key: key.partition,
@@ -76,22 +107,9 @@ impl ShareDriver<'_> {
                         acquired,
                     });
                 }
-                Ok(_) => {}
-                Err(code) => fetched.push(without_records(key.partition, code)),
+                Err(code) => fetched.push(FetchedPartition::without_records(key.partition, code)),
             }
         }
-
-        if fetched.is_empty() && !is_late {
-            return None;
-        }
-
-        // Partitions that are new in the session are named even without records.
-        for key in &wait.added {
-            if fetched.iter().all(|other| other.key != *key) {
-                fetched.push(without_records(*key, ErrorCode::NONE));
-            }
-        }
-        Some(fetched)
     }
 
     /// Acquires records from what was read. If the group must see none of it, it reads on. Returns the acquired ranges
@@ -100,29 +118,31 @@ impl ShareDriver<'_> {
         &mut self,
         key: &ShareKey,
         request: &AcquireRequest,
-        first: Read,
+        first_read: Read,
         max_bytes: usize,
     ) -> Result<(Bytes, Vec<AcquiredRecords>), ErrorCode> {
         let config = self.view().share_config(&key.group);
         let now = self.env.now.mono;
-        let mut read = Some(first);
+        let mut read = Some(first_read);
         for _ in 0..MAX_SKIPPED_READS {
             let Some(Read { bytes, batches }) = read else { break };
             let Some(partition) = self.shares.partitions.open(key) else { break };
             let before = partition.next_fetch_offset();
             let acquired = partition.acquire(request, &batches, &config, now);
-            let is_stuck = partition.next_fetch_offset() == before;
+            let has_advanced = partition.next_fetch_offset() != before;
             if partition.has_unsaved_changes() {
                 self.shares.partitions.touch(key);
             }
 
-            if let (Some(first), Some(last)) = (acquired.first(), acquired.last()) {
-                let records = batches_between(&bytes, |header| {
-                    header.next_offset() > first.first && header.base_offset < last.end
-                });
+            if let (Some(first_range), Some(last_range)) = (acquired.first(), acquired.last()) {
+                let has_acquired_records = |header: &BatchHeader| {
+                    header.next_offset() > first_range.first && header.base_offset < last_range.end
+                };
+                let records = batches_between(&bytes, has_acquired_records);
                 return Ok((records, acquired));
             }
-            if is_stuck {
+            // Nothing was acquired. Another read helps only if records were skipped, such as aborted ones.
+            if !has_advanced {
                 break;
             }
             read = self.read_for_group(key, max_bytes)?;

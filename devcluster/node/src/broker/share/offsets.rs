@@ -75,46 +75,57 @@ impl ShareDriver<'_> {
         OffsetsQuery(requests): OffsetsQuery,
         parts: Vec<Option<GroupResponse>>,
     ) {
-        let mut groups = Vec::new();
-        for (request, part) in requests.into_iter().zip(parts) {
-            let (code, topics) = match part {
-                Some(GroupResponse::SharePartitions(Ok(known))) => {
-                    // A request without a list of topics means all partitions that the group knows.
-                    let named = request.topics.map(|topics| {
-                        let topics = topics.into_iter();
-                        topics.map(|t| self.topic_offsets(&t.topic_name, t.partitions)).collect()
-                    });
-                    let all = known.into_iter().map(|topic| TopicOffsets {
-                        name: topic.name,
-                        id: Some(topic.id),
-                        partitions: topic.partitions.iter().map(|at| at.0).collect(),
-                    });
-                    (ErrorCode::NONE, named.unwrap_or_else(|| all.collect()))
-                }
-                Some(GroupResponse::SharePartitions(Err(code))) => (code, Vec::new()),
-                _ => (ErrorCode::UNKNOWN_SERVER_ERROR, Vec::new()),
-            };
-            groups.push(GroupOffsets {
-                id: request.group_id,
-                code,
-                topics,
-                results: ShareStateResults::new(),
-            });
-        }
+        let groups: Vec<GroupOffsets> = requests
+            .into_iter()
+            .zip(parts)
+            .map(|(request, part)| self.group_offsets(request, part))
+            .collect();
 
-        let requests: Vec<_> = groups.iter().map(GroupOffsets::summary_requests).collect();
-        let wait = ShareOffsetsWait { groups, ends: BTreeMap::new(), open: requests.len() };
+        let requests_by_group: Vec<_> = groups.iter().map(GroupOffsets::summary_requests).collect();
+        let wait = ShareOffsetsWait { groups, ends: BTreeMap::new(), open: requests_by_group.len() };
         self.shares.offsets_waits.insert(token, wait);
-        if requests.is_empty() {
+        if requests_by_group.is_empty() {
             return self.describe_share_offsets(token);
         }
 
-        for (position, requests) in requests.into_iter().enumerate() {
-            let read = move |shares: &mut ShareDriver<'_>, results| {
+        for (position, requests) in requests_by_group.into_iter().enumerate() {
+            let on_results = move |shares: &mut ShareDriver<'_>, results| {
                 shares.share_offsets_read(token, position, results)
             };
-            self.ask_share_coordinators(requests, Box::new(read));
+            self.ask_share_coordinators(requests, Box::new(on_results));
         }
+    }
+
+    /// Selects the partitions to describe for one group. `part` is the response of its group coordinator.
+    fn group_offsets(
+        &self,
+        request: DescribeShareGroupOffsetsRequestGroup,
+        part: Option<GroupResponse>,
+    ) -> GroupOffsets {
+        let group = GroupOffsets {
+            id: request.group_id,
+            code: ErrorCode::NONE,
+            topics: Vec::new(),
+            results: ShareStateResults::new(),
+        };
+        let known = match part {
+            Some(GroupResponse::SharePartitions(Ok(known))) => known,
+            Some(GroupResponse::SharePartitions(Err(code))) => return GroupOffsets { code, ..group },
+            _ => return GroupOffsets { code: ErrorCode::UNKNOWN_SERVER_ERROR, ..group },
+        };
+
+        if let Some(named) = request.topics {
+            let topics =
+                named.into_iter().map(|topic| self.topic_offsets(&topic.topic_name, topic.partitions));
+            return GroupOffsets { topics: topics.collect(), ..group };
+        }
+        // A request without a list of topics means all partitions that the group knows.
+        let topics = known.into_iter().map(|topic| TopicOffsets {
+            name: topic.name,
+            id: Some(topic.id),
+            partitions: topic.partitions.iter().map(|at| at.0).collect(),
+        });
+        GroupOffsets { topics: topics.collect(), ..group }
     }
 
     fn topic_offsets(&self, name: &TopicName, partitions: Vec<i32>) -> TopicOffsets {

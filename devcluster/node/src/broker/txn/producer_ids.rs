@@ -198,43 +198,40 @@ impl TxnDriver<'_> {
         }
     }
 
-    /// Handles the response of the controller, or `None` if there is none. Then serves the waiting requests in order, as
-    /// long as there are ids.
+    /// Handles the response of the controller, or `None` if there is none. Then serves the waiting requests.
     pub(crate) fn producer_ids_answered(&mut self, response: Option<ResponseKind>) {
         let now = self.env.now.mono;
         let response = match &response {
             Some(ResponseKind::AllocateProducerIds(response)) => Some(response),
             _ => None,
         };
-        let ids = &mut self.transactions.producer_ids;
-        ids.answered(response, now);
+        self.transactions.producer_ids.answered(response, now);
 
-        while let Some(token) =
-            self.transactions.producer_ids.waiting.front().map(|(_, waiting)| waiting.token())
-        {
-            let ids = &mut self.transactions.producer_ids;
-            // A client that has disconnected would waste the id.
-            if !self.env.conns.is_waiting(token) {
-                ids.waiting.pop_front();
-                continue;
-            }
-            if ids.peek().is_none() {
-                break;
-            }
-
-            match ids.waiting.pop_front().map(|(_, waiting)| waiting) {
-                Some(Waiting::Idempotent(token)) => {
-                    if let Some(id) = ids.take() {
+        while let Some(waiting) = self.next_request_to_serve() {
+            match waiting {
+                Waiting::Idempotent(token) => {
+                    if let Some(id) = self.transactions.producer_ids.take() {
                         self.env.respond(token, init_granted(Producer { id, epoch: 0 }));
                     }
                 }
-                Some(Waiting::Transactional(request)) => {
+                Waiting::Transactional(request) => {
                     let (ctx, request) = *request;
                     self.init_transactional_producer(&ctx, request);
                 }
-                None => break,
             }
         }
+    }
+
+    /// Takes the oldest waiting request if there is an id for it. Requests of clients that have disconnected are dropped,
+    /// because they would waste the id.
+    fn next_request_to_serve(&mut self) -> Option<Waiting> {
+        let ids = &mut self.transactions.producer_ids;
+        while ids.waiting.front().is_some_and(|(_, waiting)| !self.env.conns.is_waiting(waiting.token())) {
+            ids.waiting.pop_front();
+        }
+
+        let has_id = ids.peek().is_some();
+        if has_id { ids.waiting.pop_front().map(|(_, waiting)| waiting) } else { None }
     }
 }
 

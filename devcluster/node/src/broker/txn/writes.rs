@@ -210,9 +210,11 @@ impl TxnDriver<'_> {
             .collect()
     }
 
-    /// Sends a request to the coordinator for the first write of a producer. Returns `false` if the write does not have
-    /// to wait: it was rejected because there is no coordinator or the producer's epoch is stale, or performed because
-    /// writes are not verified.
+    /// Asks the coordinator to confirm these partitions for the oldest waiting write of a producer. `since` is the
+    /// time of the first such request for this write.
+    ///
+    /// Returns `false` if the write does not have to wait: it was rejected because there is no coordinator or the
+    /// producer's epoch is stale, or performed because writes are not verified.
     fn ask_about_write(
         &mut self,
         id: ProducerId,
@@ -228,16 +230,18 @@ impl TxnDriver<'_> {
             }
         }
 
-        let stale = stale(self.replicas, write.producer, partitions.values());
-        // An implicit client relies on this request to add its partitions to the transaction, so it is never skipped.
-        let is_trusted = !verifies && write.client != TxnClient::Implicit;
-        if is_trusted || stale.len() == partitions.len() {
-            self.perform_write(id, &stale);
+        let stale_partitions = stale(self.replicas, write.producer, partitions.values());
+        // With transaction protocol version 2, this request adds the partitions to the transaction. It is never skipped.
+        let skips_verification = !verifies && write.client != TxnClient::Implicit;
+        let are_all_stale = stale_partitions.len() == partitions.len();
+        if skips_verification || are_all_stale {
+            self.perform_write(id, &stale_partitions);
             return false;
         }
 
-        let current = partitions.iter().filter(|(_, key)| !stale.contains_key(key)).map(|(at, _)| at);
-        let request = request(write, current);
+        let to_confirm =
+            partitions.iter().filter(|(_, key)| !stale_partitions.contains_key(key)).map(|(at, _)| at);
+        let request = request(write, to_confirm);
         let transactional_id = write.transactional_id.clone();
         let call = self.transactions.writes.next_call;
         self.transactions.writes.next_call += 1;
@@ -248,16 +252,19 @@ impl TxnDriver<'_> {
         let coordinator = self.transaction_coordinator(&transactional_id);
         let is_sent = coordinator
             .is_some_and(|node| self.env.call_broker(self.quorum, Purpose::Transactions(node), tag, request));
-        if is_sent {
-            return true;
+        if !is_sent {
+            self.reject_unconfirmed_write(id);
         }
+        is_sent
+    }
 
-        // The coordinator cannot be reached, so the write is rejected in all partitions that needed its answer.
+    /// Rejects the oldest waiting write of a producer in all partitions that needed the answer of the coordinator, which
+    /// cannot be reached.
+    fn reject_unconfirmed_write(&mut self, id: ProducerId) {
         let asked = self.transactions.writes.queues.get_mut(&id).and_then(|queue| queue.asked.take());
         let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
         let refused: BTreeMap<_, _> = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
         self.perform_write(id, &refused);
-        false
     }
 
     /// Handles the response of the coordinator, or `None` if there is none.
