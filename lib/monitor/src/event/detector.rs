@@ -35,7 +35,7 @@ struct SeenGroups {
 pub struct EventDetector {
     known_state: KnownState,
     /// Topics that changed according to the last poll of topics.
-    turns: Vec<TopicChange>,
+    changed_topics: Vec<TopicChange>,
     /// Controller changes found while the metadata log was followed. Normally the log reports them. If it is stuck with
     /// the old controller, they are taken from here.
     held: Vec<Event>,
@@ -50,8 +50,8 @@ pub struct EventDetector {
     /// Reason why the cluster could not be observed since the last poll.
     blind: Option<Arc<str>>,
     latest: Option<Time>,
-    looks: u64,
-    is_exact: bool,
+    observation_count: u64,
+    follows_log: bool,
 }
 
 impl EventDetector {
@@ -62,7 +62,7 @@ impl EventDetector {
 
     /// Returns the topics that changed according to the last poll of topics.
     pub fn changed_topics(&self) -> &[TopicChange] {
-        &self.turns
+        &self.changed_topics
     }
 
     /// Returns and removes the controller changes that were held back because the metadata log should report them.
@@ -72,7 +72,7 @@ impl EventDetector {
 
     /// Sets whether the metadata log is followed. Events that it contains are then not derived from polls as well.
     pub fn set_exact(&mut self, is_exact: bool) {
-        self.is_exact = is_exact;
+        self.follows_log = is_exact;
     }
 
     /// Records that the cluster cannot be observed. The next observation then includes an event about the gap.
@@ -83,47 +83,49 @@ impl EventDetector {
     /// Processes an observation and returns the changes since the previous one. While the metadata log is followed, only
     /// those of groups are returned, and those of the controller are held back.
     pub fn observe(&mut self, seen: &Observation) -> Vec<Event> {
-        self.looks += 1;
-        let mut events = Events { number: self.looks, events: Vec::new() };
+        self.observation_count += 1;
+        let mut events = Events { number: self.observation_count, events: Vec::new() };
 
         match seen {
-            Observation::Cluster(seen) => self.look_at_cluster(&seen.value, seen.as_of, &mut events),
-            Observation::Quorum(seen) => {
-                if let Ok(quorum) = &seen.value {
-                    self.look_at_quorum(quorum, seen.as_of, &mut events);
+            Observation::Cluster(cluster) => {
+                self.look_at_cluster(&cluster.value, cluster.as_of, &mut events);
+                self.known_state.observe(seen);
+            }
+            Observation::Quorum(observed) => {
+                if let Ok(quorum) = &observed.value {
+                    self.look_at_quorum(quorum, observed.as_of, &mut events);
                 }
+                self.known_state.observe(seen);
             }
             Observation::Topics(topics) => {
                 // Without an earlier list of all topics, existing ones would look new.
                 let had_all_topics = self.known_state.has_all_topics;
-                self.turns = self.known_state.observe(seen);
+                self.changed_topics = self.known_state.observe(seen);
                 if had_all_topics {
                     self.compare_topics(topics.as_of, &mut events);
                 }
                 self.note_topics(topics.value.is_complete, topics.value.topics.iter(), topics.as_of);
             }
-            Observation::Groups(seen) => {
-                let (groups, gaps) = &seen.value;
-                self.look_at_groups(groups, gaps, seen.as_of, &mut events);
+            Observation::Groups(listed) => {
+                let (groups, gaps) = &listed.value;
+                self.look_at_groups(groups, gaps, listed.as_of, &mut events);
             }
             _ => return Vec::new(),
         }
 
-        // Topics were already observed above, to compare them.
-        if !matches!(seen, Observation::Topics(_)) {
-            self.known_state.observe(seen);
+        if self.follows_log {
+            self.remove_logged_events(&mut events.events);
         }
-
-        // The metadata log reports everything but groups. Controller changes are kept in case it misses them.
-        if self.is_exact {
-            let all = std::mem::take(&mut events.events);
-            let is_quorum = |event: &Event| event.change.kind() == EventKind::Controller;
-            self.held.extend(all.iter().filter(|event| is_quorum(event)).cloned());
-            events.events = all.into_iter().filter(|event| event.change.kind() == EventKind::Group).collect();
-        }
-
         self.note_gap(seen, &mut events);
         events.events
+    }
+
+    /// Removes the events that the metadata log reports, which are all but those of groups. Controller changes are held
+    /// back in case the log misses them.
+    fn remove_logged_events(&mut self, events: &mut Vec<Event>) {
+        let controller_changes = events.iter().filter(|event| event.change.kind() == EventKind::Controller);
+        self.held.extend(controller_changes.cloned());
+        events.retain(|event| event.change.kind() == EventKind::Group);
     }
 
     /// Adds an event for a time without observations to the first observation after it.
@@ -236,7 +238,7 @@ impl EventDetector {
 
     /// Adds events for changed topics. Unchanged topics are not examined.
     fn compare_topics(&self, at: Time, events: &mut Events) {
-        for turn in &self.turns {
+        for turn in &self.changed_topics {
             let since = turn.name().and_then(|name| self.topic_at(name)).unwrap_or(at);
             let when = EventTime::Between(since, at);
             let mut add = |change| events.add(when, Source::Metadata, change);

@@ -132,34 +132,42 @@ fn of_finding(
     finding: &PartitionFinding,
 ) -> Explanation {
     let mut conclusion = finding.describe();
-    let mut next = vec![finding.next()];
+    let mut next_steps = vec![finding.next()];
 
     let evidence = match (&finding.cause, finding.broker) {
         (Reason::NoLeader(candidates), _) => {
-            next.extend(finding.last_resort(&topic_partition.to_string()));
+            next_steps.extend(finding.last_resort(&topic_partition.to_string()));
             offline(cluster, partition, candidates.can_lead.as_deref().unwrap_or_default())
         }
         (Reason::Broker(_), Some(id)) => {
-            conclusion.extend(reach_of(cluster, id).map(|(_, process)| format!("; {process}")));
-            let is_its_failure = |cause: &&Cause| {
-                cause.kind.family() == Family::AbsentBroker && cause.scope.nodes.contains(&id)
-            };
-            if let Some(cause) = cluster.causes().iter().find(is_its_failure) {
-                next.clone_from(&cause.next);
+            if let Some((_, process_state)) = reach_of(cluster, id) {
+                conclusion = format!("{conclusion}; {process_state}");
             }
-            fenced(cluster, id, shrink_of(cluster, &Scope::Partition(topic_partition.clone()), id))
+            if let Some(absence) = diagnosed_absence(cluster, id) {
+                next_steps.clone_from(&absence.next);
+            }
+            let scope = Scope::Partition(topic_partition.clone());
+            fenced(cluster, id, shrink_of(cluster, &scope, id))
         }
         (Reason::Reassigning { .. }, _) => reassignment(cluster, topic_partition, partition),
         (Reason::NotPreferred, _) => {
-            if partition.replicas.first().is_some_and(|id| !cluster.is_silent(*id)) {
-                next = vec!["press p to elect it now".to_owned()];
+            let preferred_leader = partition.replicas.first();
+            if preferred_leader.is_some_and(|id| !cluster.is_silent(*id)) {
+                next_steps = vec!["press p to elect it now".to_owned()];
             }
             not_preferred(cluster, topic_partition, partition)
         }
+        // Any other finding about a broker is a reason why its replica lags.
         (_, Some(id)) => lagging(cluster, topic_partition, partition, id),
         (_, None) => Vec::new(),
     };
-    Explanation { confidence: finding.confidence(), evidence, conclusion, next }
+    Explanation { confidence: finding.confidence(), evidence, conclusion, next: next_steps }
+}
+
+/// Returns the cause that the diagnosis has found for the absence of a broker.
+fn diagnosed_absence(cluster: &ClusterState, id: NodeId) -> Option<&Cause> {
+    let mut causes = cluster.causes().iter();
+    causes.find(|cause| cause.kind.family() == Family::AbsentBroker && cause.scope.nodes.contains(&id))
 }
 
 fn transaction(found: &BlockingTransaction) -> Explanation {

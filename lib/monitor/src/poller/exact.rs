@@ -21,63 +21,74 @@ use crate::snapshot::{
 impl Poller {
     /// Reports a message about the metadata log, and switches between the log and polls as the source of the state. Returns
     /// false if the receiver of the updates was dropped.
-    pub(super) async fn handle_log_message(&mut self, news: LogMessage) -> bool {
-        match news {
+    pub(super) async fn handle_log_message(&mut self, message: LogMessage) -> bool {
+        match message {
             LogMessage::Events(events) => {
-                let news = self.select(events);
-                self.send_all(news).await
+                let updates = self.updates_for_log_events(events);
+                self.send_all(updates).await
             }
             LogMessage::Past(past) => self.sender.send(ClusterUpdate::Past(past)).await.is_ok(),
             LogMessage::Caught { topics, rest } => {
-                if self.is_exact {
-                    // The log was restarted from a snapshot, so some records may have been skipped. Switching off and on discards
-                    // the known configs.
-                    self.configs.follow(false);
-                    self.configs.follow(true);
-                    self.polls.ask_now(PollTask::Configs);
+                // To catch up again, the observer has restarted from a snapshot, and may have skipped changes of configs.
+                if self.follows_log {
+                    self.reload_configs();
                 }
-                self.set_exact(true);
+                self.set_follows_log(true);
                 self.from_log = Some(rest.clone());
                 self.send_log_state(Some(topics), Some(rest)).await
             }
             LogMessage::Changed { events, topics, rest } => {
-                let news = self.select(events);
-                // The log is available again.
-                self.set_exact(true);
+                let updates = self.updates_for_log_events(events);
+                // If the log was lost, it is available again.
+                self.set_follows_log(true);
                 // Report the state before the events, so that the user finds it when going back to an event.
-                self.send_log_state(topics, rest).await && self.send_all(news).await
+                self.send_log_state(topics, rest).await && self.send_all(updates).await
             }
-            LogMessage::Lost(gap) => {
-                self.set_exact(false);
-                let failure = Failure {
-                    at: system_time(),
-                    purpose: Purpose::MetadataLog,
-                    node: None,
-                    error: gap.to_string().into(),
-                    is_total: false,
-                };
-
-                // Without permission, the poller simply continues without the log. That is rarely worth a message.
-                let is_refused = matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
-                if is_refused && !self.needs_log {
-                    return true;
-                }
-                self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
+            LogMessage::Lost(reason) => {
+                self.set_follows_log(false);
+                self.report_lost_log(&reason).await
             }
         }
     }
 
+    /// Discards the known configs, and polls them at once.
+    fn reload_configs(&mut self) {
+        // Switching off discards the overrides from the log as well.
+        self.configs.follow(false);
+        self.configs.follow(true);
+        self.polls.ask_now(PollTask::Configs);
+    }
+
+    /// Reports that the log cannot be followed. Returns false if the receiver of the updates was dropped.
+    async fn report_lost_log(&mut self, reason: &UnknownReason) -> bool {
+        // Without permission, the poller simply continues without the log. That is rarely worth a message.
+        let is_refused = matches!(reason, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
+        if is_refused && !self.needs_log {
+            return true;
+        }
+
+        let failure = Failure {
+            at: system_time(),
+            purpose: Purpose::MetadataLog,
+            node: None,
+            error: reason.to_string().into(),
+            is_total: false,
+        };
+        self.sender.send(ClusterUpdate::Failed(failure)).await.is_ok()
+    }
+
     /// Returns the new events of the log, and corrects the start times of controllers that were reported before.
-    fn select(&mut self, mut events: Vec<Event>) -> Vec<ClusterUpdate> {
+    fn updates_for_log_events(&mut self, mut events: Vec<Event>) -> Vec<ClusterUpdate> {
         self.update_from_events(&events);
-        if self.is_exact {
+        if self.follows_log {
             self.handover.logged(&events);
         } else {
             events.retain(|event| self.handover.is_news(event) || epoch(event).is_some());
         }
-        let was_said = |event: &&Event| epoch(event).is_some_and(|epoch| Some(epoch) <= self.said);
+        let was_reported =
+            |event: &&Event| epoch(event).is_some_and(|epoch| Some(epoch) <= self.reported_controller_epoch);
         let mut news: Vec<ClusterUpdate> =
-            events.iter().filter(was_said).filter_map(term).map(ClusterUpdate::Observed).collect();
+            events.iter().filter(was_reported).filter_map(term).map(ClusterUpdate::Observed).collect();
         self.compare_controllers(&mut events);
         news.extend((!events.is_empty()).then_some(ClusterUpdate::Events(events)));
         news
@@ -96,30 +107,35 @@ impl Poller {
     fn compare_controllers(&mut self, events: &mut Vec<Event>) {
         self.remove_reported(events);
         let told = events.iter().filter_map(epoch).max();
-        self.unsaid.retain(|(_, event)| epoch(event) > told);
+        self.held_controller_changes.retain(|(_, event)| epoch(event) > told);
     }
 
     /// Removes controller changes that were reported before, and remembers the others as reported.
     pub(super) fn remove_reported(&mut self, events: &mut Vec<Event>) {
-        events.retain(|event| epoch(event).is_none_or(|epoch| self.said.is_none_or(|said| epoch > said)));
-        self.said = self.said.max(events.iter().filter_map(epoch).max());
+        events.retain(|event| {
+            epoch(event)
+                .is_none_or(|epoch| self.reported_controller_epoch.is_none_or(|reported| epoch > reported))
+        });
+        self.reported_controller_epoch =
+            self.reported_controller_epoch.max(events.iter().filter_map(epoch).max());
     }
 
     /// Reports controller changes that the log should have reported by now.
     pub(super) async fn report_missed_controllers(&mut self) -> bool {
         let now = self.now();
         let is_due = |(due, _): &mut (Mono, Event)| *due <= now;
-        let mut events: Vec<Event> = self.unsaid.extract_if(.., is_due).map(|(_, event)| event).collect();
+        let mut events: Vec<Event> =
+            self.held_controller_changes.extract_if(.., is_due).map(|(_, event)| event).collect();
         self.remove_reported(&mut events);
         events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
     }
 
-    pub(super) fn set_exact(&mut self, is_exact: bool) {
-        if self.is_exact != is_exact {
-            self.is_exact = is_exact;
-            self.infer.set_exact(is_exact);
-            self.polls.set_exact(is_exact);
-            self.configs.follow(is_exact);
+    pub(super) fn set_follows_log(&mut self, follows_log: bool) {
+        if self.follows_log != follows_log {
+            self.follows_log = follows_log;
+            self.detector.set_exact(follows_log);
+            self.polls.set_exact(follows_log);
+            self.configs.follow(follows_log);
             self.schedule_polls();
         }
     }

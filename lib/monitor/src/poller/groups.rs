@@ -113,15 +113,15 @@ impl GroupWatch {
         silent: BTreeSet<NodeId>,
         is_displayed: bool,
     ) -> GroupRequest {
-        let detailed_up_to = if is_displayed {
-            Some(usize::MAX)
+        let details = if is_displayed {
+            Details::Displayed
         } else if self.listed.len() <= DETAILED_GROUPS_MAX {
-            Some(DETAILED_PARTITIONS_MAX)
+            Details::OfSmallGroups
         } else {
-            None
+            Details::Omitted
         };
         let mut request =
-            GroupRequest { silent, hidden: self.hidden.clone(), detailed_up_to, ..GroupRequest::default() };
+            GroupRequest { silent, hidden: self.hidden.clone(), details, ..GroupRequest::default() };
 
         for id in ids {
             let history = self.watched.get(id).map(|watched| watched.history.clone()).unwrap_or_default();
@@ -166,12 +166,33 @@ fn find<'a>(listed: &'a [Group], id: &Arc<str>) -> Option<&'a Group> {
     listed.binary_search_by(|group| group.id.cmp(id)).ok().map(|index| &listed[index])
 }
 
+/// Groups of a poll that get details besides their summary.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Details {
+    /// None.
+    #[default]
+    Omitted,
+    /// Those with at most [`DETAILED_PARTITIONS_MAX`] partitions.
+    OfSmallGroups,
+    /// All, because they are displayed.
+    Displayed,
+}
+
+impl Details {
+    fn include(self, evidence: &GroupEvidence) -> bool {
+        match self {
+            Self::Omitted => false,
+            Self::OfSmallGroups => evidence.second.positions.len() <= DETAILED_PARTITIONS_MAX,
+            Self::Displayed => true,
+        }
+    }
+}
+
 /// Input of a poll of groups.
 #[derive(Debug, Default)]
 pub(super) struct GroupRequest {
     histories: Histories,
-    /// Maximum number of partitions of a group that gets details; `None` if no group does.
-    detailed_up_to: Option<usize>,
+    details: Details,
     skipped: Vec<(Arc<str>, UnknownReason)>,
     silent: BTreeSet<NodeId>,
     hidden: Option<Arc<str>>,
@@ -190,12 +211,11 @@ pub(super) struct GroupPoll {
 impl GroupRequest {
     /// Observes and judges the groups. Returns their updated histories, a summary of each, and reports of those that get details.
     pub(super) async fn send(self, client: &Client) -> Result<GroupPoll, Error> {
-        let Self { mut histories, skipped: mut undescribed, silent, hidden, detailed_up_to } = self;
+        let Self { mut histories, skipped: mut undescribed, silent, hidden, details } = self;
         let names: Vec<String> = histories.keys().map(ToString::to_string).collect();
         let groups = kr_collect::group_positions(client, &names, &silent).await?;
         let now = system_time();
 
-        let are_displayed = detailed_up_to == Some(usize::MAX);
         let mut reports = Vec::new();
         let mut observations = Vec::new();
         for (id, found) in groups {
@@ -205,34 +225,36 @@ impl GroupRequest {
                     observations.push(history.observe(now.0, group, positions));
                 }
                 // A displayed group is shown even without its offsets.
-                Ok((group, Err(error))) if are_displayed => {
+                Ok((group, Err(error))) if details == Details::Displayed => {
                     reports.push((convert::group_detail(group, Err(convert::gap(&error))), None));
                 }
                 Ok((_, Err(error))) | Err(error) => undescribed.push((id.into(), convert::gap(&error))),
             }
         }
 
-        let mut borrowed: Vec<&mut GroupObservation> = observations.iter_mut().collect();
-        // Without the timestamps, the time lag is a lower bound.
-        let _ = timeout(
-            client.patience(RECORDS_WAIT),
-            kr_collect::read_next_records(client, &mut borrowed, RECORDS),
-        )
-        .await;
+        add_unread_timestamps(client, &mut observations).await;
 
-        let add_to_history = |seen: GroupObservation| {
-            let evidence = histories.entry(seen.group.id.as_str().into()).or_default().add(seen);
-            GroupEvidence { hidden: hidden.as_deref().map(str::to_owned), ..evidence }
-        };
-        let mut cases: Vec<GroupEvidence> = observations.into_iter().map(add_to_history).collect();
-        kr_collect::add_group_facts(client, &mut cases).await;
+        let mut evidence_by_group = Vec::with_capacity(observations.len());
+        for observation in observations {
+            let history = histories.entry(observation.group.id.as_str().into()).or_default();
+            let mut evidence = history.add(observation);
+            evidence.hidden = hidden.as_deref().map(str::to_owned);
+            evidence_by_group.push(evidence);
+        }
+        kr_collect::add_group_facts(client, &mut evidence_by_group).await;
 
-        let summaries = cases.iter().map(|case| Arc::new(case.summary())).collect();
-        let is_detailed =
-            |case: &GroupEvidence| detailed_up_to.is_some_and(|max| case.second.positions.len() <= max);
-        reports.extend(cases.into_iter().filter(is_detailed).map(report));
+        let summaries = evidence_by_group.iter().map(|evidence| Arc::new(evidence.summary())).collect();
+        reports
+            .extend(evidence_by_group.into_iter().filter(|evidence| details.include(evidence)).map(report));
         Ok(GroupPoll { histories, at: now, reports, summaries, undescribed })
     }
+}
+
+/// Reads the timestamps of the first unread records, as far as time permits. Without them, the time lag is a lower bound.
+async fn add_unread_timestamps(client: &Client, observations: &mut [GroupObservation]) {
+    let mut observations: Vec<&mut GroupObservation> = observations.iter_mut().collect();
+    let wait = client.patience(RECORDS_WAIT);
+    let _ = timeout(wait, kr_collect::read_next_records(client, &mut observations, RECORDS)).await;
 }
 
 /// Judges the evidence, and converts its newest observation.

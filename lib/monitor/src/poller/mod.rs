@@ -121,34 +121,29 @@ impl PollOptions {
 /// Polls until the receiver of the messages is dropped.
 pub async fn run(
     options: PollOptions,
-    mut intents: mpsc::UnboundedReceiver<PollerCommand>,
+    mut commands: mpsc::UnboundedReceiver<PollerCommand>,
     sender: mpsc::Sender<ClusterUpdate>,
 ) {
     let meter = RequestMeter::default();
-    let mut client_options = options.client.clone();
-    client_options.tap = Some(meter.tap());
-    let request_wait = client_options.lengthened(REQUEST_WAIT);
-    client_options.timeout = client_options.timeout.min(request_wait * WAITS_PER_POLL);
-    client_options.request_timeout = client_options.request_timeout.min(request_wait);
-    client_options.connect_timeout = client_options.connect_timeout.min(request_wait);
+    let client_options = options_for_polls(&options.client, &meter);
 
-    let Some((client, focus)) = connect(&client_options, &options.adviser, &mut intents, &sender).await
+    let Some((client, focus)) = connect(&client_options, &options.adviser, &mut commands, &sender).await
     else {
         return;
     };
 
-    let (answers_in, mut answers) = mpsc::channel(ANSWERS);
-    let (log_in, mut log) = mpsc::channel(ANSWERS);
+    let (answer_sender, mut answers) = mpsc::channel(ANSWERS);
+    let (log_sender, mut log_messages) = mpsc::channel(ANSWERS);
     // The task ends when this set is dropped.
-    let mut workers = JoinSet::new();
+    let mut connector_task = JoinSet::new();
     if let Some(connect) = options.connect.clone() {
-        workers.spawn(connectors::run(connect, client.clone(), sender.clone()));
+        connector_task.spawn(connectors::run(connect, client.clone(), sender.clone()));
     }
 
-    let mut poller = Poller::new(client.clone(), &options, meter, answers_in, sender);
+    let mut poller = Poller::new(client.clone(), &options, meter, answer_sender, sender);
     poller.focus = focus.unwrap_or_default();
     poller.schedule_polls();
-    let mut observer = options.follow_log.then(|| tokio::spawn(observer::run(client, log_in)));
+    let mut observer = options.follow_log.then(|| tokio::spawn(observer::run(client, log_sender)));
 
     let mut every_second = tokio::time::interval(Duration::from_secs(1));
     loop {
@@ -159,12 +154,14 @@ pub async fn run(
 
         let deadline = poller.deadline();
         let keeps_running = tokio::select! {
-            intent = intents.recv() => match intent {
-                Some(intent) => poller.wanted(intent).await,
+            command = commands.recv() => match command {
+                Some(command) => poller.handle_command(command).await,
                 None => false,
             },
-            Some(answer) = answers.recv() => poller.answered(answer).await,
-            Some(news) = log.recv(), if observer.is_some() => poller.handle_log_message(news).await,
+            Some(answer) = answers.recv() => poller.handle_finished_poll(answer).await,
+            Some(message) = log_messages.recv(), if observer.is_some() => {
+                poller.handle_log_message(message).await
+            }
             _ = every_second.tick() => {
                 poller.schedule_nodes();
                 poller.report_traffic().await
@@ -182,12 +179,24 @@ pub async fn run(
     }
 }
 
+/// Returns client options that report each request to the meter, and whose timeouts are short enough for polls.
+fn options_for_polls(configured: &Options, meter: &RequestMeter) -> Options {
+    let mut options = configured.clone();
+    options.tap = Some(meter.tap());
+
+    let request_wait = options.lengthened(REQUEST_WAIT);
+    options.timeout = options.timeout.min(request_wait * WAITS_PER_POLL);
+    options.request_timeout = options.request_timeout.min(request_wait);
+    options.connect_timeout = options.connect_timeout.min(request_wait);
+    options
+}
+
 /// Connects to the cluster, retrying and reporting failures. Returns the client and the last displayed content that was
 /// requested meanwhile, or `None` if the receiver of the messages was dropped.
 async fn connect(
     options: &Options,
     adviser: &Adviser,
-    intents: &mut mpsc::UnboundedReceiver<PollerCommand>,
+    commands: &mut mpsc::UnboundedReceiver<PollerCommand>,
     sender: &mpsc::Sender<ClusterUpdate>,
 ) -> Option<(Client, Option<DisplayedContent>)> {
     let mut focus = None;
@@ -212,7 +221,7 @@ async fn connect(
         loop {
             tokio::select! {
                 () = &mut pause => break,
-                intent = intents.recv() => match intent? {
+                command = commands.recv() => match command? {
                     // Keep the displayed content. Single requests are dropped, because the user can repeat them.
                     PollerCommand::Focus(wanted) => focus = Some(wanted),
                     // A refresh ends the pause, and lets a failed login be tried again.
@@ -251,8 +260,8 @@ struct Poller {
     client: Client,
     adviser: Adviser,
     polls: PollSchedule,
-    beat: IdleLogRate,
-    infer: EventDetector,
+    idle_log_rate: IdleLogRate,
+    detector: EventDetector,
     focus: DisplayedContent,
     meter: RequestMeter,
     sum: RequestTotals,
@@ -271,24 +280,24 @@ struct Poller {
     starts_at: Option<Instant>,
     starts: BTreeMap<TopicPartition, Known<Offset>>,
     /// Leader of each epoch.
-    led: BTreeMap<TopicPartition, BTreeMap<LeaderEpoch, Option<NodeId>>>,
-    led_count: usize,
+    epoch_leaders: BTreeMap<TopicPartition, BTreeMap<LeaderEpoch, Option<NodeId>>>,
+    epoch_leader_count: usize,
     configs: TopicConfigs,
-    scan: TransactionScan,
+    transaction_scan: TransactionScan,
     throughput: ThroughputScan,
     hedges: Hedges,
     groups: GroupWatch,
     nodes: NodeWatch,
     needs_log: bool,
-    is_exact: bool,
+    follows_log: bool,
     from_log: Option<NonTopicState>,
     /// Partitions that had eligible replicas outside the ISR in the last report of the log.
     had_eligible: BTreeSet<TopicPartition>,
     handover: Handover,
     /// Controller changes that the log should report, with the time after which they are reported without it.
-    unsaid: Vec<(Mono, Event)>,
+    held_controller_changes: Vec<(Mono, Event)>,
     /// Epoch of the newest controller that was reported before the log did.
-    said: Option<LeaderEpoch>,
+    reported_controller_epoch: Option<LeaderEpoch>,
 }
 
 impl Poller {
@@ -303,8 +312,8 @@ impl Poller {
             client,
             adviser: options.adviser.clone(),
             polls: PollSchedule::new(options.budget, Mono(0)),
-            beat: IdleLogRate::default(),
-            infer: EventDetector::default(),
+            idle_log_rate: IdleLogRate::default(),
+            detector: EventDetector::default(),
             focus: DisplayedContent::default(),
             meter,
             sum: RequestTotals::default(),
@@ -321,21 +330,21 @@ impl Poller {
             cluster: None,
             starts_at: None,
             starts: BTreeMap::new(),
-            led: BTreeMap::new(),
-            led_count: 0,
+            epoch_leaders: BTreeMap::new(),
+            epoch_leader_count: 0,
             configs: TopicConfigs::default(),
-            scan: TransactionScan::default(),
+            transaction_scan: TransactionScan::default(),
             throughput: ThroughputScan::default(),
             hedges: Hedges::default(),
             groups: GroupWatch::default(),
             nodes: NodeWatch::default(),
             needs_log: options.needs_log,
-            is_exact: false,
+            follows_log: false,
             from_log: None,
             had_eligible: BTreeSet::new(),
             handover: Handover::new(system_time()),
-            unsaid: Vec::new(),
-            said: None,
+            held_controller_changes: Vec::new(),
+            reported_controller_epoch: None,
         }
     }
 
@@ -345,7 +354,7 @@ impl Poller {
 
     fn deadline(&self) -> Instant {
         let next = self.polls.next_deadline(self.now());
-        let next = self.unsaid.iter().map(|(due, _)| *due).fold(next, Mono::min);
+        let next = self.held_controller_changes.iter().map(|(due, _)| *due).fold(next, Mono::min);
         self.began + (next - Mono::default())
     }
 
@@ -375,9 +384,9 @@ impl Poller {
                 self.serial += 1;
                 let serial = self.serial;
                 let answers = self.answers.clone();
-                let question = self.question(poll_task);
+                let request = self.prepare_poll(poll_task);
                 let task = tokio::spawn(async move {
-                    let learned = question.await;
+                    let learned = request.await;
                     // Sending fails only if the poller has ended.
                     let _ = answers.send(FinishedPoll { poll_task, serial, learned }).await;
                 });
@@ -386,58 +395,52 @@ impl Poller {
         }
     }
 
-    /// Creates the request of a poll from the current state. For transactions and throughput, this also selects the next part
-    /// of their scan.
-    fn question(
+    /// Returns the future that runs a poll, with a copy of the state that it needs. Inputs that only other polls need stay
+    /// empty. For transactions and throughput, this also selects the next part of their scan.
+    fn prepare_poll(
         &mut self,
         poll_task: PollTask,
     ) -> impl Future<Output = Result<PollResult, Error>> + Send + 'static + use<> {
-        let (ends, with_start) = match poll_task {
-            PollTask::Ends => (self.ends_wanted(), self.starts_are_due()),
-            _ => (Vec::new(), false),
-        };
-
-        let job = self.asked.get(&poll_task).cloned();
-        let (epoch_leaders, latest_epoch) = match &job {
-            Some(DataRequest::Epochs(partition)) => {
-                (self.led.get(partition).cloned().unwrap_or_default(), self.latest_epoch(partition))
-            }
-            _ => (BTreeMap::new(), None),
-        };
-
-        let brokers = self.cluster.as_ref().map(|cluster| cluster.brokers.clone());
-        let searched = match poll_task {
-            PollTask::Transactions => {
-                self.scan.next(&self.infer.known_state().topics, &self.focus.partitions)
-            }
-            _ => Vec::new(),
-        };
-
-        let now = self.now();
-        let measured = match poll_task {
-            PollTask::Throughput => self.throughput.next(&self.infer.known_state().topics, &self.focus, now),
-            _ => ThroughputRequest::default(),
-        };
-
-        PollInput {
+        let mut input = PollInput {
             client: self.client.clone(),
-            healthy: self.healthy.iter().copied().collect(),
-            focus: self.focus.clone(),
-            known: brokers.unwrap_or_default(),
-            ends,
-            silent: self.silent.clone(),
-            with_start,
-            searched,
-            measured,
             hedges: self.hedges.clone(),
+            healthy: self.healthy.iter().copied().collect(),
+            silent: self.silent.clone(),
+            focus: self.focus.clone(),
+            known_brokers: self.cluster.as_ref().map(|cluster| cluster.brokers.clone()).unwrap_or_default(),
+            topics: self.detector.known_state().topics.clone(),
+            job: self.asked.get(&poll_task).cloned(),
             groups: self.group_request(poll_task),
-            nodes: if poll_task == PollTask::Nodes { self.node_request() } else { Default::default() },
-            job,
-            led: epoch_leaders,
-            latest: latest_epoch,
-            topics: self.infer.known_state().topics.clone(),
+            ends: Vec::new(),
+            with_start: false,
+            transaction_topics: Vec::new(),
+            throughput: ThroughputRequest::default(),
+            nodes: Default::default(),
+            epoch_leaders: BTreeMap::new(),
+            latest_epoch: None,
+        };
+
+        match poll_task {
+            PollTask::Ends => {
+                input.ends = self.ends_wanted();
+                input.with_start = self.starts_are_due();
+            }
+            PollTask::Transactions => {
+                input.transaction_topics = self.transaction_scan.next(&input.topics, &self.focus.partitions);
+            }
+            PollTask::Throughput => {
+                let now = self.now();
+                input.throughput = self.throughput.next(&input.topics, &self.focus, now);
+            }
+            PollTask::Nodes => input.nodes = self.node_request(),
+            _ => {}
         }
-        .ask(poll_task)
+        if let Some(DataRequest::Epochs(partition)) = &input.job {
+            input.epoch_leaders = self.epoch_leaders.get(partition).cloned().unwrap_or_default();
+            input.latest_epoch = self.latest_epoch(partition);
+        }
+
+        input.ask(poll_task)
     }
 
     fn group_request(&mut self, poll_task: PollTask) -> groups::GroupRequest {
@@ -457,7 +460,7 @@ impl Poller {
     }
 
     fn latest_epoch(&self, topic_partition: &TopicPartition) -> Option<LeaderEpoch> {
-        self.infer
+        self.detector
             .known_state()
             .topics
             .get(&topic_partition.topic)?
@@ -466,7 +469,7 @@ impl Poller {
     }
 
     fn ends_wanted(&self) -> Vec<EndOffsetsRequest> {
-        let topics = &self.infer.known_state().topics;
+        let topics = &self.detector.known_state().topics;
         let wanted = |topic_partition: &TopicPartition| {
             let row = topics.get(&topic_partition.topic)?.partition(topic_partition.partition)?;
             Some(EndOffsetsRequest {
@@ -487,7 +490,7 @@ impl Poller {
     }
 
     /// Processes the result of a poll. Returns false if the receiver of the messages was dropped.
-    async fn answered(&mut self, answer: FinishedPoll) -> bool {
+    async fn handle_finished_poll(&mut self, answer: FinishedPoll) -> bool {
         let FinishedPoll { poll_task, serial, learned } = answer;
         match self.tasks.get(&poll_task) {
             Some((running, _)) if *running == serial => {}
@@ -505,7 +508,7 @@ impl Poller {
             learned.as_ref().map_or(poll_task == PollTask::Quorum, |learned| !contains_failure(learned));
         self.polls.ended(poll_task, is_ok, self.requests_of(poll_task), bytes, self.now());
         match learned {
-            Ok(learned) => self.learned(learned).await,
+            Ok(learned) => self.handle_result(learned).await,
             Err(error) => self.failed(poll_task, &error).await,
         }
     }
@@ -532,19 +535,19 @@ impl Poller {
 
         let focus = &self.focus;
         let mut want = |poll_task, is_wanted: bool| wanted.extend(is_wanted.then_some(poll_task));
-        // While the metadata log is followed (`is_exact`), it reports topics and reassignments.
-        want(PollTask::FocusTopics, !focus.topics.is_empty() && !self.is_exact);
+        // While the metadata log is followed, it reports topics and reassignments.
+        want(PollTask::FocusTopics, !focus.topics.is_empty() && !self.follows_log);
         want(PollTask::Configs, !focus.topics.is_empty());
         want(PollTask::Ends, !focus.partitions.is_empty());
         want(PollTask::Elr, !focus.partitions.is_empty());
-        want(PollTask::Moves, focus.moves && !self.is_exact);
+        want(PollTask::Moves, focus.moves && !self.follows_log);
 
-        let watches_groups = focus.alarms && self.infer.known_state().has_all_topics;
+        let watches_groups = focus.alarms && self.detector.known_state().has_all_topics;
         want(PollTask::GroupList, focus.group_list || watches_groups);
         want(PollTask::OtherGroups, watches_groups && self.groups.has_groups());
         want(PollTask::GroupDetails, !focus.groups.is_empty());
 
-        want(PollTask::Transactions, focus.alarms && self.infer.known_state().has_all_topics);
+        want(PollTask::Transactions, focus.alarms && self.detector.known_state().has_all_topics);
         want(PollTask::Nodes, focus.alarms && self.cluster.is_some());
         want(PollTask::Hidden, true);
         want(PollTask::Throughput, !focus.measured.is_empty() || focus.measures_all);
@@ -564,8 +567,8 @@ impl Poller {
     }
 
     /// Processes a request to the poller.
-    async fn wanted(&mut self, intent: PollerCommand) -> bool {
-        match intent {
+    async fn handle_command(&mut self, command: PollerCommand) -> bool {
+        match command {
             PollerCommand::Focus(focus) => {
                 if focus == self.focus {
                     return true;
@@ -633,7 +636,7 @@ impl Poller {
             budget: self.budget.bytes,
             is_stretched: self.polls.is_stretched(),
             throttled: sum.throttled,
-            is_exact: self.is_exact,
+            is_exact: self.follows_log,
             recorded: None,
             calls: std::mem::take(&mut self.calls),
         };

@@ -31,7 +31,7 @@ const PAUSES: [Duration; 4] =
 const REFUSED_PAUSE: Duration = Duration::from_secs(120);
 
 /// Time without the log after which brokers are polled instead.
-const UNREAD: Duration = Duration::from_secs(2);
+const LOST_AFTER: Duration = Duration::from_secs(2);
 
 /// Maximum silence of a leader before other nodes are asked; a leader writes every 500 ms.
 const SILENCE: Duration = Duration::from_millis(700);
@@ -95,12 +95,12 @@ pub async fn run(client: Client, sender: mpsc::Sender<LogMessage>) {
 
     loop {
         match observer.step().await {
-            Ok(LogReading::On) => {
+            Ok(StepOutcome::Progressed) => {
                 observer.failures = 0;
                 observer.read_at = Instant::now();
             }
-            Ok(LogReading::Over) => return,
-            Ok(LogReading::Beyond) => {
+            Ok(StepOutcome::ReceiverDropped) => return,
+            Ok(StepOutcome::UnknownRecords) => {
                 let gap = UnknownReason::Unsupported(
                     "the metadata log contains records that this version of kr does not know".into(),
                 );
@@ -110,28 +110,28 @@ pub async fn run(client: Client, sender: mpsc::Sender<LogMessage>) {
                 sleep(REFUSED_PAUSE).await;
             }
             Err(error) => {
-                observer.leader = None;
                 let gap = convert::gap(&error);
                 let is_refused = matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
-                let pause = PAUSES[observer.failures.min(PAUSES.len() - 1)];
+                let backoff = PAUSES[observer.failures.min(PAUSES.len() - 1)];
                 observer.failures += 1;
+                observer.leader = None;
 
                 // A new leader is usually found quickly. If not, the poller takes over.
-                let is_lost = is_refused || observer.read_at.elapsed() > UNREAD;
+                let is_lost = is_refused || observer.read_at.elapsed() > LOST_AFTER;
                 if is_lost && observer.sender.send(LogMessage::Lost(gap)).await.is_err() {
                     return;
                 }
-                sleep(if is_refused { REFUSED_PAUSE } else { pause }).await;
+                sleep(if is_refused { REFUSED_PAUSE } else { backoff }).await;
             }
         }
     }
 }
 
-enum LogReading {
-    On,
-    Over,
+enum StepOutcome {
+    Progressed,
+    ReceiverDropped,
     /// The log contains unreadable records, so the state is incomplete.
-    Beyond,
+    UnknownRecords,
 }
 
 struct LogFollower {
@@ -175,7 +175,7 @@ struct Observer {
 
 impl Observer {
     /// Performs the next step.
-    async fn step(&mut self) -> Result<LogReading, Error> {
+    async fn step(&mut self) -> Result<StepOutcome, Error> {
         let leader = match &self.leader {
             Some(leader) => leader.clone(),
             None => {
@@ -196,7 +196,7 @@ impl Observer {
             None => {
                 let (follow, state) = self.begin(&leader).await?;
                 self.follower = Some(LogFollower { follow, state, has_caught_up: false, has_past: false });
-                Ok(LogReading::On)
+                Ok(StepOutcome::Progressed)
             }
             Some(follower) => self.follow(&leader, follower).await,
         }
@@ -246,16 +246,15 @@ impl Observer {
         &mut self,
         leader: &MetadataLeader,
         mut follower: LogFollower,
-    ) -> Result<LogReading, Error> {
-        let wanted = follower.follow.wanted();
+    ) -> Result<StepOutcome, Error> {
+        let request = follower.follow.wanted();
         let brokers: Vec<NodeId> = follower.state.brokers().iter().map(|broker| broker.id).collect();
         let answer = tokio::select! {
-            answer = self.client.read_metadata_log(&leader.address, &wanted) => answer,
-            next = self.successor(leader, &brokers) => {
-                follower.follow.led_in(next.epoch);
-                self.leader = Some(next);
-                self.follower = Some(follower);
-                return Ok(LogReading::On);
+            answer = self.client.read_metadata_log(&leader.address, &request) => answer,
+            // A frozen leader does not respond, so the fetch is abandoned once a broker knows a newer one.
+            new_leader = self.successor(leader, &brokers) => {
+                self.switch_leader(Some(new_leader), follower);
+                return Ok(StepOutcome::Progressed);
             }
         };
         let answer = match answer {
@@ -266,44 +265,52 @@ impl Observer {
             }
         };
 
-        let batches = match follower.follow.take(answer) {
-            FollowResult::Committed(batches) => batches,
+        match follower.follow.take(answer) {
+            FollowResult::Committed(batches) => self.forward(&batches, follower).await,
             FollowResult::Moved(answer) => {
-                let next = MetadataLeader::of(&answer);
-                let is_same = next.as_ref().is_some_and(|next| next == leader);
-                if let Some(next) = &next {
-                    follower.follow.led_in(next.epoch);
-                }
-                self.leader = next;
-                self.follower = Some(follower);
+                let new_leader = MetadataLeader::of(&answer);
+                let is_same_leader = new_leader.as_ref() == Some(leader);
+                self.switch_leader(new_leader, follower);
                 // Asking the same leader again at once would get the same answer.
-                return if is_same { Err(unexpected(&answer)) } else { Ok(LogReading::On) };
+                if is_same_leader { Err(unexpected(&answer)) } else { Ok(StepOutcome::Progressed) }
             }
-            // The log no longer contains this position, so start again.
-            FollowResult::Snapshot { .. } | FollowResult::Contradiction(_) => {
-                let what = format!("follow the metadata log at offset {}", follower.follow.position());
-                return Err(Error::Records {
-                    what,
-                    reason: "the log no longer contains this offset".to_owned(),
-                });
-            }
-        };
-
-        let (mut events, past) = follower.read(&batches)?;
-        if follower.state.unreadable() > 0 {
-            return Ok(LogReading::Beyond);
+            FollowResult::Snapshot { .. } | FollowResult::Contradiction(_) => Err(Error::Records {
+                what: format!("follow the metadata log at offset {}", follower.follow.position()),
+                reason: "the log no longer contains this offset".to_owned(),
+            }),
         }
-        let news = messages_of(&mut follower, &mut events);
+    }
+
+    /// Continues at the follower's offset with another leader. If that is unknown, the next step looks for it.
+    fn switch_leader(&mut self, leader: Option<MetadataLeader>, mut follower: LogFollower) {
+        if let Some(leader) = &leader {
+            follower.follow.led_in(leader.epoch);
+        }
+        self.leader = leader;
+        self.follower = Some(follower);
+    }
+
+    /// Applies committed batches and sends their changes. The follower is put back into `self` if all records were readable.
+    async fn forward(
+        &mut self,
+        batches: &[LogBatch],
+        mut follower: LogFollower,
+    ) -> Result<StepOutcome, Error> {
+        let (mut events, past) = follower.read(batches)?;
+        if follower.state.unreadable() > 0 {
+            return Ok(StepOutcome::UnknownRecords);
+        }
+        let state = messages_of(&mut follower, &mut events);
         self.follower = Some(follower);
 
         let events = (!events.is_empty()).then_some(LogMessage::Events(events));
         let past = (!past.is_empty()).then_some(LogMessage::Past(past));
-        for message in events.into_iter().chain(past).chain(news) {
+        for message in [events, past, state].into_iter().flatten() {
             if self.sender.send(message).await.is_err() {
-                return Ok(LogReading::Over);
+                return Ok(StepOutcome::ReceiverDropped);
             }
         }
-        Ok(if self.sender.is_closed() { LogReading::Over } else { LogReading::On })
+        Ok(if self.sender.is_closed() { StepOutcome::ReceiverDropped } else { StepOutcome::Progressed })
     }
 
     /// Waits until there is another controller. A frozen controller keeps its connections open without responding, so

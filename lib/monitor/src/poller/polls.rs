@@ -31,18 +31,18 @@ pub(super) struct PollInput {
     pub(super) client: Client,
     pub(super) healthy: requests::HealthyBrokers,
     pub(super) focus: DisplayedContent,
-    pub(super) known: Vec<Broker>,
+    pub(super) known_brokers: Vec<Broker>,
     pub(super) ends: Vec<EndOffsetsRequest>,
     pub(super) silent: BTreeSet<NodeId>,
     pub(super) with_start: bool,
-    pub(super) searched: Vec<Arc<TopicColumns>>,
-    pub(super) measured: ThroughputRequest,
+    pub(super) transaction_topics: Vec<Arc<TopicColumns>>,
+    pub(super) throughput: ThroughputRequest,
     pub(super) hedges: Hedges,
     pub(super) groups: GroupRequest,
     pub(super) nodes: NodeRequest,
     pub(super) job: Option<DataRequest>,
-    pub(super) led: BTreeMap<LeaderEpoch, Option<NodeId>>,
-    pub(super) latest: Option<LeaderEpoch>,
+    pub(super) epoch_leaders: BTreeMap<LeaderEpoch, Option<NodeId>>,
+    pub(super) latest_epoch: Option<LeaderEpoch>,
     pub(super) topics: TopicList,
 }
 
@@ -60,7 +60,7 @@ impl PollInput {
                 seen(Observation::Pulses(ObservedValue::new(vec![pulse], system_time(), Source::ApiVersions)))
             }
             PollTask::Shape => {
-                let cluster = requests::cluster(&self.client, &self.known).await?;
+                let cluster = requests::cluster(&self.client, &self.known_brokers).await?;
                 seen(Observation::Cluster(ObservedValue::new(cluster, system_time(), Source::Cluster)))
             }
             PollTask::Full => self.topics(None).await,
@@ -86,7 +86,7 @@ impl PollInput {
                 self.groups.send(&self.client).await.map(PollResult::Groups)
             }
             PollTask::Transactions => {
-                seen(diagnosis::transactions(&self.client, &self.searched, &self.silent).await)
+                seen(diagnosis::transactions(&self.client, &self.transaction_topics, &self.silent).await)
             }
             PollTask::Nodes => {
                 // Later polls then avoid a broker that is cut off from the controllers.
@@ -100,7 +100,10 @@ impl PollInput {
                 seen(Observation::Disks(ObservedValue::new(vec![disks], system_time(), Source::LogDirs)))
             }
             PollTask::Once(_) => match self.job {
-                Some(job) => run_job(&self.client, job, &self.known, self.latest, &self.led).await,
+                Some(job) => {
+                    run_job(&self.client, job, &self.known_brokers, self.latest_epoch, &self.epoch_leaders)
+                        .await
+                }
                 None => Ok(PollResult::Observations(Vec::new())),
             },
             PollTask::Throughput
@@ -113,18 +116,18 @@ impl PollInput {
 
     /// Runs a poll whose result recordings do not contain.
     async fn ask_unrecorded(self, poll_task: PollTask) -> PollResult {
-        let Self { client, focus, known, silent, measured, .. } = self;
+        let Self { client, focus, known_brokers, silent, throughput: request, .. } = self;
         PollResult::Unrecorded(match (poll_task, focus.configured) {
             (PollTask::Throughput, _) => {
                 let at = system_time();
-                let logs = throughput::logs(&client, &measured, &silent).await;
-                return PollResult::Throughput(at, measured, logs);
+                let logs = throughput::logs(&client, &request, &silent).await;
+                return PollResult::Throughput(at, request, logs);
             }
             (PollTask::EffectiveConfigs, Some(topic)) => {
                 UnrecordedObservation::Configs(unrecorded::configs(&client, topic).await)
             }
             (PollTask::Readers, _) => {
-                UnrecordedObservation::Readers(unrecorded::readers(&client, &known, &silent).await)
+                UnrecordedObservation::Readers(unrecorded::readers(&client, &known_brokers, &silent).await)
             }
             (PollTask::TransactionList, _) => UnrecordedObservation::Transactions(
                 unrecorded::transactions(&client, focus.transaction.as_deref()).await,

@@ -176,61 +176,78 @@ pub async fn ends(
     silent: &BTreeSet<NodeId>,
     with_start: bool,
 ) -> Vec<PartitionEnds> {
-    let mut questions: BTreeMap<(OffsetKind, NodeId), Vec<(TopicPartition, OffsetSpec)>> = BTreeMap::new();
-    let mut add = |kind, id: NodeId, topic_partition: &TopicPartition, at| {
-        questions.entry((kind, id)).or_default().push((topic_partition.clone(), at));
-    };
+    let mut queries = offset_queries(wanted, with_start);
+    queries.retain(|(_, broker), _| !silent.contains(broker));
+    let answers = send_offset_queries(client, queries).await;
+
+    let mut all_ends = Vec::with_capacity(wanted.len());
     for EndOffsetsRequest { topic_partition, leader, replicas } in wanted {
+        let offset_at = |kind, broker: NodeId| {
+            let offset = answers.get(&(kind, broker)).and_then(|offsets| offsets.get(topic_partition));
+            offset.cloned().unwrap_or_else(|| Err(convert::no_answer(broker)))
+        };
+        let at_leader = |kind| match leader {
+            Some(leader) => offset_at(kind, *leader),
+            None => Err(UnknownReason::Unreachable("the partition has no leader".into())),
+        };
+        all_ends.push(PartitionEnds {
+            topic_partition: topic_partition.clone(),
+            high_watermark: at_leader(OffsetKind::HighWatermark),
+            start: if with_start { at_leader(OffsetKind::Start) } else { Err(UnknownReason::NotAsked) },
+            ends: replicas.iter().map(|id| (*id, offset_at(OffsetKind::End, *id))).collect(),
+        });
+    }
+    all_ends
+}
+
+/// Partitions of one ListOffsets request for each kind of offset and broker.
+type OffsetQueries = BTreeMap<(OffsetKind, NodeId), Vec<(TopicPartition, OffsetSpec)>>;
+
+/// Returns the requests for the log end offsets of all replicas, and for the offsets that only the leader is asked for.
+fn offset_queries(wanted: &[EndOffsetsRequest], with_start: bool) -> OffsetQueries {
+    let mut queries = OffsetQueries::new();
+    for EndOffsetsRequest { topic_partition, leader, replicas } in wanted {
+        let mut add = |kind, broker: NodeId, spec| {
+            queries.entry((kind, broker)).or_default().push((topic_partition.clone(), spec));
+        };
         for id in replicas {
-            add(OffsetKind::End, *id, topic_partition, OffsetSpec::Latest);
+            add(OffsetKind::End, *id, OffsetSpec::Latest);
         }
         if let Some(leader) = leader {
-            add(OffsetKind::HighWatermark, *leader, topic_partition, OffsetSpec::Latest);
+            add(OffsetKind::HighWatermark, *leader, OffsetSpec::Latest);
             if with_start {
-                add(OffsetKind::Start, *leader, topic_partition, OffsetSpec::Earliest);
+                add(OffsetKind::Start, *leader, OffsetSpec::Earliest);
             }
         }
     }
+    queries
+}
 
-    let mut asked: JoinSet<((OffsetKind, NodeId), FoundOffsets)> = JoinSet::new();
-    for ((kind, id), partitions) in questions.into_iter().filter(|((_, id), _)| !silent.contains(id)) {
+/// Sends all requests at once. One that times out yields no offsets.
+async fn send_offset_queries(
+    client: &Client,
+    queries: OffsetQueries,
+) -> BTreeMap<(OffsetKind, NodeId), FoundOffsets> {
+    let mut requests: JoinSet<((OffsetKind, NodeId), FoundOffsets)> = JoinSet::new();
+    for ((kind, id), partitions) in queries {
         let client = client.clone();
-        asked.spawn(async move {
+        requests.spawn(async move {
             let wait = client.patience(ENDS_WAIT);
             let found = match kind {
                 OffsetKind::End => timeout(wait, client.offsets_of_replica(id, &partitions)).await,
-                _ => timeout(wait, client.offsets_at_leader(id, &partitions)).await,
+                OffsetKind::HighWatermark | OffsetKind::Start => {
+                    timeout(wait, client.offsets_at_leader(id, &partitions)).await
+                }
             };
             ((kind, id), found.map(convert::offsets).unwrap_or_default())
         });
     }
 
-    let mut answers: BTreeMap<(OffsetKind, NodeId), FoundOffsets> = BTreeMap::new();
-    while let Some(answer) = asked.join_next().await {
+    let mut answers = BTreeMap::new();
+    while let Some(answer) = requests.join_next().await {
         answers.extend(answer.ok());
     }
-
-    let offset_at = |kind, id: NodeId, topic_partition: &TopicPartition| {
-        let found = answers.get(&(kind, id)).and_then(|found| found.get(topic_partition)).cloned();
-        found.unwrap_or_else(|| Err(convert::no_answer(id)))
-    };
-    let ends = |wanted: &EndOffsetsRequest| {
-        let at_leader = |kind| match wanted.leader {
-            Some(leader) => offset_at(kind, leader, &wanted.topic_partition),
-            None => Err(UnknownReason::Unreachable("the partition has no leader".into())),
-        };
-        PartitionEnds {
-            topic_partition: wanted.topic_partition.clone(),
-            high_watermark: at_leader(OffsetKind::HighWatermark),
-            start: if with_start { at_leader(OffsetKind::Start) } else { Err(UnknownReason::NotAsked) },
-            ends: wanted
-                .replicas
-                .iter()
-                .map(|id| (*id, offset_at(OffsetKind::End, *id, &wanted.topic_partition)))
-                .collect(),
-        }
-    };
-    wanted.iter().map(ends).collect()
+    answers
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

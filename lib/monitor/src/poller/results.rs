@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kr_client::Error;
 use kr_kafka::rules::Rule;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, Offset};
 
 use super::exact::combine;
 use super::{PollResult, Poller, convert};
@@ -28,20 +28,18 @@ const LEADER_CHANGES_MAX: usize = 200_000;
 
 impl Poller {
     /// Updates the poller with the result of a poll, and reports it. Returns false if the receiver of the updates was dropped.
-    pub(super) async fn learned(&mut self, learned: PollResult) -> bool {
-        match learned {
+    pub(super) async fn handle_result(&mut self, result: PollResult) -> bool {
+        match result {
             PollResult::Observations(seen) => self.report_observations(seen).await,
             PollResult::Quorum(status) => {
                 self.nodes.quorum = (*status).clone().ok();
                 self.nodes.is_quorum_silent = false;
 
                 let quorum = status.map(|status| convert::quorum(&status));
-                // If the metadata log grows faster than an idle one, something has changed, so all metadata is polled.
-                if let Ok(known) = &quorum
-                    && let Some(high_watermark) = known.high_watermark
-                    && self.beat.observe(high_watermark.0, self.now())
+                if let Ok(quorum) = &quorum
+                    && let Some(high_watermark) = quorum.high_watermark
                 {
-                    self.polls.log_moved();
+                    self.poll_metadata_if_log_grew(high_watermark);
                 }
 
                 let seen = Observation::Quorum(ObservedValue::new(quorum, system_time(), Source::Quorum));
@@ -49,7 +47,7 @@ impl Poller {
             }
             PollResult::Topics(topics, _) => {
                 // The log is newer than the response of any broker.
-                if self.is_exact {
+                if self.follows_log {
                     return true;
                 }
 
@@ -86,6 +84,14 @@ impl Poller {
         true
     }
 
+    /// Schedules a poll of all metadata if the metadata log grows faster than an idle one, because something has changed.
+    fn poll_metadata_if_log_grew(&mut self, high_watermark: Offset) {
+        let has_changes = self.idle_log_rate.observe(high_watermark.0, self.now());
+        if has_changes {
+            self.polls.log_moved();
+        }
+    }
+
     /// In ZooKeeper mode, every Metadata response contains the controller. If it changed, the brokers are polled at
     /// once.
     fn check_controller(&mut self) {
@@ -98,9 +104,41 @@ impl Poller {
     /// Updates the poller's state and schedule with an observation, completes it with what is already known, and reports it
     /// with its events. Returns false if the receiver of the updates was dropped.
     pub(super) async fn report_observation(&mut self, mut seen: Observation) -> bool {
-        match &mut seen {
+        self.merge_with_state(&mut seen);
+        let events = self.detect_events(&seen);
+        self.groups.observe(&mut seen, &self.silent);
+        if let Observation::Topics(topics) = &mut seen {
+            self.configs.observe(self.detector.changed_topics());
+            // Replace the parts of an outdated response by the known state.
+            self.detector.known_state().correct(&mut topics.value);
+        }
+
+        if !events.is_empty() {
+            self.update_from_events(&events);
+            if !self.follows_log {
+                self.handover.polled(&events);
+            }
+        }
+
+        self.want_minimums();
+        let affects_schedule =
+            matches!(seen, Observation::Cluster(_) | Observation::Topics(_) | Observation::Groups(_));
+        if affects_schedule {
+            self.polls.set_partitions(self.detector.known_state().partitions());
+            self.schedule_polls();
+        }
+
+        if self.sender.send(ClusterUpdate::Observed(seen)).await.is_err() {
+            return false;
+        }
+        events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
+    }
+
+    /// Completes an observation with what is already known, and keeps the parts of it that later polls need.
+    fn merge_with_state(&mut self, seen: &mut Observation) {
+        match seen {
             Observation::Cluster(seen) => {
-                if self.is_exact
+                if self.follows_log
                     && let Some(rest) = &self.from_log
                 {
                     combine(&mut seen.value, rest);
@@ -114,7 +152,7 @@ impl Poller {
                 }
             }
             Observation::Transactions(seen) => {
-                self.scan.suspects =
+                self.transaction_scan.suspects =
                     seen.value.found.iter().map(|found| found.topic_partition.topic.clone()).collect();
             }
             Observation::Groups(seen) => {
@@ -131,40 +169,17 @@ impl Poller {
             }
             _ => {}
         }
+    }
 
-        let mut events = self.infer.observe(&seen);
-        self.groups.observe(&mut seen, &self.silent);
+    /// Returns the changes that an observation reveals and that were not reported before.
+    fn detect_events(&mut self, seen: &Observation) -> Vec<Event> {
+        let mut events = self.detector.observe(seen);
         self.remove_reported(&mut events);
 
         // Controller changes that were held back are reported later, unless the metadata log reports them first.
         let due = self.now() + LOG_LATE;
-        self.unsaid.extend(self.infer.take_held().into_iter().map(|event| (due, event)));
-
-        let affects_schedule =
-            matches!(seen, Observation::Cluster(_) | Observation::Topics(_) | Observation::Groups(_));
-        if let Observation::Topics(seen) = &mut seen {
-            self.configs.observe(self.infer.changed_topics());
-            // Replace the parts of an outdated response by the known state.
-            self.infer.known_state().correct(&mut seen.value);
-        }
-
-        if !events.is_empty() {
-            self.update_from_events(&events);
-            if !self.is_exact {
-                self.handover.polled(&events);
-            }
-        }
-
-        self.want_minimums();
-        if affects_schedule {
-            self.polls.set_partitions(self.infer.known_state().partitions());
-            self.schedule_polls();
-        }
-
-        if self.sender.send(ClusterUpdate::Observed(seen)).await.is_err() {
-            return false;
-        }
-        events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
+        self.held_controller_changes.extend(self.detector.take_held().into_iter().map(|event| (due, event)));
+        events
     }
 
     /// Adds the log start offsets of the last request, because they are requested only from time to time.
@@ -213,9 +228,9 @@ impl Poller {
             match &event.change {
                 Change::Unfence(broker) => self.polls.ask_now(PollTask::Pulse(broker.broker)),
                 // If a leader changed, a broker has often failed, or the controller in ZooKeeper mode.
-                Change::Leader { .. } if !self.is_exact => self.polls.ask_now(PollTask::Shape),
+                Change::Leader { .. } if !self.follows_log => self.polls.ask_now(PollTask::Shape),
                 // Replicas that are being added do not count as missing.
-                Change::Replicas { .. } if !self.is_exact => self.polls.ask_now(PollTask::Moves),
+                Change::Replicas { .. } if !self.follows_log => self.polls.ask_now(PollTask::Moves),
                 _ => {}
             }
             let Change::Leader { topic_partition, to, to_epoch: Some(epoch), .. } = &event.change else {
@@ -223,13 +238,13 @@ impl Poller {
             };
             // Only exact events are stored: an interval has no exact time, and a gap in the epochs hides leaders.
             let EventTime::At(_) = event.when else { continue };
-            if self.led_count >= LEADER_CHANGES_MAX
-                && let Some((_, forgotten)) = self.led.pop_first()
+            if self.epoch_leader_count >= LEADER_CHANGES_MAX
+                && let Some((_, forgotten)) = self.epoch_leaders.pop_first()
             {
-                self.led_count -= forgotten.len();
+                self.epoch_leader_count -= forgotten.len();
             }
-            let known = self.led.entry(topic_partition.clone()).or_default();
-            self.led_count += usize::from(known.insert(*epoch, *to).is_none());
+            let known = self.epoch_leaders.entry(topic_partition.clone()).or_default();
+            self.epoch_leader_count += usize::from(known.insert(*epoch, *to).is_none());
         }
         self.want_minimums();
     }
@@ -245,7 +260,7 @@ impl Poller {
         let text = convert::chain(error);
         let is_total = matches!(error, Error::NoBroker { .. });
         if is_total {
-            self.infer.lost(&text);
+            self.detector.lost(&text);
             // The next message detects a dropped receiver.
             _ = self.sender.send(self.adviser.update(error)).await;
         }

@@ -44,18 +44,30 @@ pub(super) async fn logs(
     }
     let mut found = BTreeMap::new();
     while let Some(answer) = asked.join_next().await {
-        found.extend(answer.ok().and_then(Result::ok).unwrap_or_default());
+        if let Ok(Ok(logs)) = answer {
+            found.extend(logs);
+        }
     }
 
-    // A partition without a leader has no log. A leader that has not answered makes the whole topic unknown.
-    let of_topic = |topic: &TopicColumns| -> Known<TopicLogs> {
-        let logs = topic.partitions().map(|(id, partition)| {
-            let log = found.remove(&TopicPartition::new(Arc::clone(&topic.name), id));
-            partition.leader.map(|leader| log.unwrap_or_else(|| Err(no_answer(leader)))).transpose()
-        });
-        logs.collect()
-    };
-    topics().map(of_topic).collect()
+    topics().map(|topic| take_topic_logs(topic, &mut found)).collect()
+}
+
+/// Takes the logs of a topic out of the leaders' answers. A partition without a leader has no log. A leader that has not
+/// answered makes the whole topic unknown.
+fn take_topic_logs(
+    topic: &TopicColumns,
+    found: &mut BTreeMap<TopicPartition, Known<LeaderLog>>,
+) -> Known<TopicLogs> {
+    let mut logs = Vec::new();
+    for (id, partition) in topic.partitions() {
+        let answer = found.remove(&TopicPartition::new(Arc::clone(&topic.name), id));
+        match (partition.leader, answer) {
+            (None, _) => logs.push(None),
+            (Some(_), Some(log)) => logs.push(Some(log?)),
+            (Some(leader), None) => return Err(no_answer(leader)),
+        }
+    }
+    Ok(logs)
 }
 
 /// Updates the client's metadata of topics that are new or have grown. It requests sizes only for the partitions that it

@@ -87,25 +87,36 @@ impl ThroughputScan {
         let mut request = ThroughputRequest { at: now, ..ThroughputRequest::default() };
         request.sizes_denied = self.sizes_denied.as_ref().map(|(_, reason)| reason.clone());
         let min_interval = if shown.measures_sum { SUM_SPAN_MIN } else { SPAN_MIN };
-        for mut candidates in [displayed, others] {
-            // A measurement must stay valid until the topic's next turn.
-            let further_polls =
-                candidates.iter().map(|topic| topic.len()).sum::<usize>() / PARTITIONS_PER_POLL;
-            let valid_for = VALID_FOR + VALID_PER_POLL * u32::try_from(further_polls).unwrap_or(u32::MAX);
-            candidates
-                .retain(|topic| self.polled.get(&topic.name).is_none_or(|at| *at + min_interval <= now));
-            candidates.sort_by_cached_key(|topic| self.polled.get(&topic.name).copied());
-
-            let mut partitions = 0;
-            for topic in candidates {
-                if partitions >= PARTITIONS_PER_POLL {
-                    break;
-                }
-                partitions += topic.len();
-                request.topics.push((Arc::clone(topic), valid_for));
-            }
-        }
+        self.add_longest_waiting(displayed, min_interval, &mut request);
+        self.add_longest_waiting(others, min_interval, &mut request);
         request
+    }
+
+    /// Adds the candidates that have waited longest, up to the size of a poll. Those that were polled within
+    /// `min_interval` are left out.
+    fn add_longest_waiting(
+        &self,
+        mut candidates: Vec<&Arc<TopicColumns>>,
+        min_interval: Duration,
+        request: &mut ThroughputRequest,
+    ) {
+        // A measurement must stay valid until the topic's next turn, which comes after all other candidates.
+        let all_partitions: usize = candidates.iter().map(|topic| topic.len()).sum();
+        let further_polls = u32::try_from(all_partitions / PARTITIONS_PER_POLL).unwrap_or(u32::MAX);
+        let valid_for = VALID_FOR + VALID_PER_POLL * further_polls;
+
+        let last_polled = |topic: &TopicColumns| self.polled.get(&topic.name).copied();
+        candidates.retain(|topic| last_polled(topic).is_none_or(|at| at + min_interval <= request.at));
+        candidates.sort_by_cached_key(|topic| last_polled(topic));
+
+        let mut added_partitions = 0;
+        for topic in candidates {
+            if added_partitions >= PARTITIONS_PER_POLL {
+                break;
+            }
+            added_partitions += topic.len();
+            request.topics.push((Arc::clone(topic), valid_for));
+        }
     }
 
     /// Returns the measurements of the requested topics from their logs, which are in the same order. The logs become the
@@ -115,49 +126,69 @@ impl ThroughputScan {
         request: ThroughputRequest,
         found: Vec<Known<TopicLogs>>,
     ) -> Vec<TopicMeasurement> {
-        let at = request.at;
-        let known_topics = found.iter().flatten();
-        let mut sizes = known_topics.flat_map(|logs| logs.iter().flatten()).map(|log| &log.bytes);
-        if request.sizes_denied.is_none()
-            && let Some(Err(reason)) = sizes.find(|bytes| matches!(bytes, Err(UnknownReason::Denied(_))))
-        {
-            self.sizes_denied = Some((at + DENIED_FOR, reason.clone()));
+        let has_requested_sizes = request.sizes_denied.is_none();
+        if has_requested_sizes && let Some(reason) = denial_of_sizes(&found) {
+            self.sizes_denied = Some((request.at + DENIED_FOR, reason.clone()));
         }
 
-        let measure = |((topic, valid_for), logs): ((Arc<TopicColumns>, Duration), Known<TopicLogs>)| {
-            let name = Arc::clone(&topic.name);
-            self.polled.insert(Arc::clone(&name), at);
-            let logs = match logs {
-                Ok(logs) => logs,
-                Err(reason) => {
-                    return TopicMeasurement {
-                        topic: name,
-                        valid_for,
-                        records: Err(reason.clone()),
-                        size: None,
-                        writes: Err(reason),
-                    };
+        let mut measurements = Vec::with_capacity(found.len());
+        for ((topic, valid_for), logs) in request.topics.into_iter().zip(found) {
+            self.polled.insert(Arc::clone(&topic.name), request.at);
+            measurements.push(match logs {
+                Ok(logs) => {
+                    let current = Baseline { at: request.at, valid_for, id: topic.id, logs };
+                    self.measure(&topic.name, current)
                 }
-            };
-
-            let before = self.baselines.get(&name).filter(|before| before.id == topic.id && before.at < at);
-            let writes = before.map(|before| writes(&before.logs, &logs, at - before.at));
-            let records = records(&logs);
-            // The size is unknown unless that of every partition is known.
-            let size =
-                logs.iter().try_fold(0_u64, |sum, log| sum.checked_add(*log.as_ref()?.bytes.as_ref().ok()?));
-
-            self.baselines.insert(Arc::clone(&name), Baseline { at, valid_for, id: topic.id, logs });
-            TopicMeasurement {
-                topic: name,
-                valid_for,
-                records,
-                size,
-                writes: writes.ok_or(UnknownReason::NotAsked),
-            }
-        };
-        request.topics.into_iter().zip(found).map(measure).collect()
+                Err(reason) => TopicMeasurement {
+                    topic: Arc::clone(&topic.name),
+                    valid_for,
+                    records: Err(reason.clone()),
+                    size: None,
+                    writes: Err(reason),
+                },
+            });
+        }
+        measurements
     }
+
+    /// Compares the current logs of a topic with its previous baseline, which they then replace.
+    fn measure(&mut self, name: &Arc<str>, current: Baseline) -> TopicMeasurement {
+        let writes = match self.baselines.get(name) {
+            // A topic that was deleted and created again has another id.
+            Some(before) if before.id == current.id && before.at < current.at => {
+                Ok(writes(&before.logs, &current.logs, current.at - before.at))
+            }
+            _ => Err(UnknownReason::NotAsked),
+        };
+        let measurement = TopicMeasurement {
+            topic: Arc::clone(name),
+            valid_for: current.valid_for,
+            records: records(&current.logs),
+            size: total_size(&current.logs),
+            writes,
+        };
+
+        self.baselines.insert(Arc::clone(name), current);
+        measurement
+    }
+}
+
+/// Returns the first denial among the sizes of the logs.
+fn denial_of_sizes(found: &[Known<TopicLogs>]) -> Option<&UnknownReason> {
+    let known_topics = found.iter().flatten();
+    let logs = known_topics.flat_map(|logs| logs.iter().flatten());
+    let mut reasons = logs.filter_map(|log| log.bytes.as_ref().err());
+    reasons.find(|reason| matches!(reason, UnknownReason::Denied(_)))
+}
+
+/// Returns the size of a topic in bytes. It is unknown unless that of every partition is known.
+fn total_size(logs: &TopicLogs) -> Option<u64> {
+    let mut total = 0_u64;
+    for log in logs {
+        let Some(LeaderLog { bytes: Ok(bytes), .. }) = log else { return None };
+        total = total.checked_add(*bytes)?;
+    }
+    Some(total)
 }
 
 fn records(logs: &TopicLogs) -> Known<i64> {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 /// Number of partitions in a turn, which then transfers 1 to 1.5 MB.
 const TURN_PARTITIONS: usize = 7_500;
 /// Part of them that is reserved for a closer look.
-const CLOSE_PARTITIONS: usize = 1_000;
+const RESERVED_PARTITIONS: usize = 1_000;
 /// Cost of describing a group, in partitions.
 const GROUP_COST: usize = 3;
 /// Number of partitions that a group is assumed to consume before any has been measured.
@@ -18,6 +18,12 @@ const ASSUMED_PARTITIONS: usize = 100;
 const ROUND_MIN_MS: i64 = 10_000;
 /// Number of partitions by which a round takes one millisecond longer. This limits the load of a large cluster.
 const PARTITIONS_PER_MS: usize = 4;
+/// Time by which a group may be measured before it is due.
+const EARLY_MS: i64 = ROUND_MIN_MS / 4;
+/// Time after which a group without a verdict gets a closer look.
+const UNDECIDED_WAIT_MS: i64 = 6_500;
+/// Time after which a rebalancing group gets a closer look.
+const UNSETTLED_WAIT_MS: i64 = 1_500;
 
 /// Need of a group to be measured before its next round.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,51 +48,61 @@ pub(super) struct Waiting<'a> {
     pub(super) urgency: Urgency,
 }
 
-/// Returns the groups of the next turn; none if no group is due.
-pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
-    const UNDECIDED_WAIT_MS: i64 = 6_500;
-    const UNSETTLED_WAIT_MS: i64 = 1_500;
-
-    // Costs are counted in partitions. A group whose partitions are not known yet counts as an average one.
-    let known_counts = groups.iter().filter_map(|group| group.partitions);
-    let average_partitions =
-        known_counts.clone().sum::<usize>().checked_div(known_counts.count()).unwrap_or(ASSUMED_PARTITIONS);
-    let cost = |group: &Waiting<'_>| GROUP_COST + group.partitions.unwrap_or(average_partitions);
-    let round_ms = ROUND_MIN_MS.max((groups.iter().map(cost).sum::<usize>() / PARTITIONS_PER_MS) as i64);
-
-    let is_urgent = |group: &Waiting<'_>| match group.urgency {
-        Urgency::Usual => false,
-        Urgency::Undecided(_) => group.waited_ms >= UNDECIDED_WAIT_MS,
-        Urgency::Unsettled => group.waited_ms >= UNSETTLED_WAIT_MS,
-    };
-    // Groups that are nearly due join those that are, because they share the requests.
-    let due_ms = if groups.iter().any(|group| group.waited_ms >= round_ms) {
-        round_ms - ROUND_MIN_MS / 4
-    } else {
-        i64::MAX
-    };
-    groups.retain(|group| is_urgent(group) || group.waited_ms >= due_ms);
-
-    let mut spent = 0;
-    // Adds the cost of a group to the turn, unless the turn has reached the limit.
-    let mut try_admit = |group: &Waiting<'_>, limit: usize| {
-        let has_room = spent < limit;
-        if has_room {
-            spent += cost(group);
+impl Waiting<'_> {
+    /// Returns true if the group needs a closer look now.
+    fn is_urgent(&self) -> bool {
+        match self.urgency {
+            Urgency::Usual => false,
+            Urgency::Undecided(_) => self.waited_ms >= UNDECIDED_WAIT_MS,
+            Urgency::Unsettled => self.waited_ms >= UNSETTLED_WAIT_MS,
         }
-        has_room
-    };
+    }
+}
+
+/// Returns the groups of the next turn; none if no group is due. A group is due if it has waited for a round, which is
+/// the time in which all groups are measured once.
+pub(super) fn next(mut groups: Vec<Waiting<'_>>) -> Vec<Arc<str>> {
+    // Costs are counted in partitions. A group whose partitions are not known yet counts as an average one.
+    let average = average_partitions(&groups);
+    let cost = |group: &Waiting<'_>| GROUP_COST + group.partitions.unwrap_or(average);
+    let total_cost: usize = groups.iter().map(cost).sum();
+    let round_ms = ROUND_MIN_MS.max((total_cost / PARTITIONS_PER_MS) as i64);
+
+    // Groups that are nearly due join those that are, because they share the requests.
+    let is_any_due = groups.iter().any(|group| group.waited_ms >= round_ms);
+    let may_join = |group: &Waiting<'_>| is_any_due && group.waited_ms >= round_ms - EARLY_MS;
+    groups.retain(|group| group.is_urgent() || may_join(group));
 
     // Urgent groups fill their reserved part first.
+    let mut turn = Vec::new();
+    let mut turn_cost = 0;
+    let mut remaining = Vec::new();
     groups.sort_by_key(|group| Reverse((group.urgency, group.waited_ms)));
-    let mut turn: Vec<_> =
-        groups.extract_if(.., |group| is_urgent(group) && try_admit(group, CLOSE_PARTITIONS)).collect();
+    for group in groups {
+        if group.is_urgent() && turn_cost < RESERVED_PARTITIONS {
+            turn_cost += cost(&group);
+            turn.push(Arc::clone(group.id));
+        } else {
+            remaining.push(group);
+        }
+    }
 
-    groups.sort_by_key(|group| Reverse(group.waited_ms));
-    turn.extend(
-        groups.into_iter().filter(|group| group.waited_ms >= due_ms && try_admit(group, TURN_PARTITIONS)),
-    );
-    turn.into_iter().map(|group| Arc::clone(group.id)).collect()
+    // The rest of the turn goes to the groups that have waited longest.
+    remaining.sort_by_key(|group| Reverse(group.waited_ms));
+    for group in remaining {
+        if may_join(&group) && turn_cost < TURN_PARTITIONS {
+            turn_cost += cost(&group);
+            turn.push(Arc::clone(group.id));
+        }
+    }
+    turn
+}
+
+/// Returns the average number of partitions of the groups for which it is known.
+fn average_partitions(groups: &[Waiting<'_>]) -> usize {
+    let counts = groups.iter().filter_map(|group| group.partitions);
+    let sum: usize = counts.clone().sum();
+    sum.checked_div(counts.count()).unwrap_or(ASSUMED_PARTITIONS)
 }
 
 #[cfg(test)]

@@ -132,20 +132,7 @@ impl Probe {
         let writer = Client::connect(options.clone()).await?;
         let reader = Client::connect(options).await?;
 
-        let topic = NewTopic {
-            name: TOPIC.to_owned(),
-            partitions: Some(PARTITIONS),
-            replication_factor: None,
-            assignments: Vec::new(),
-            configs: BTreeMap::from([("retention.ms".to_owned(), "600000".to_owned())]),
-        };
-        for (_, created) in writer.create_topics(&[topic], false).await? {
-            if let Err(error) = created
-                && error.code() != Some(ErrorCode::TOPIC_ALREADY_EXISTS)
-            {
-                return Err(error);
-            }
-        }
+        Self::create_topic_if_missing(&writer).await?;
 
         let mut consumer = Consumer::new(&reader, ConsumerOptions::default());
         let partitions = (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest));
@@ -161,8 +148,7 @@ impl Probe {
             producer: Producer::new(&writer, ProducerOptions::default()),
             reader,
             consumer,
-            // The numbers start above those of earlier probes, whose remaining records are ignored.
-            numbers: vec![u64::try_from(system_time().0).unwrap_or(0) * 1_000; ledgers.len()],
+            numbers: vec![Self::first_record_number(); ledgers.len()],
             ledgers,
             turn: 0,
             in_flight: InFlight::new(PARTITIONS as usize),
@@ -171,6 +157,29 @@ impl Probe {
             reads: ActivityTimeline::default(),
             error: None,
         })
+    }
+
+    /// Returns the time in microseconds, which is above the numbers of earlier probes. Their remaining records are ignored.
+    fn first_record_number() -> u64 {
+        u64::try_from(system_time().0).unwrap_or(0) * 1_000
+    }
+
+    async fn create_topic_if_missing(client: &Client) -> Result<(), Error> {
+        let topic = NewTopic {
+            name: TOPIC.to_owned(),
+            partitions: Some(PARTITIONS),
+            replication_factor: None,
+            assignments: Vec::new(),
+            configs: BTreeMap::from([("retention.ms".to_owned(), "600000".to_owned())]),
+        };
+        for (_, created) in client.create_topics(&[topic], false).await? {
+            if let Err(error) = created
+                && error.code() != Some(ErrorCode::TOPIC_ALREADY_EXISTS)
+            {
+                return Err(error);
+            }
+        }
+        Ok(())
     }
 
     /// Runs until sending fails or the receiver of the reports is dropped.

@@ -99,37 +99,38 @@ impl RecordingReader {
         Ok(has_moved)
     }
 
-    /// Returns the time of the next message, or `None` at the end. Bases in between are processed.
+    /// Returns the time of the next message without consuming it, or `None` at the end. Entries before it that hold state
+    /// instead of a message are consumed.
     pub fn next_at(&mut self, buffer: &RecordingBuffer) -> Result<Option<Time>, RecordingError> {
         loop {
-            match self.ahead.pop_front() {
-                // Later bases contain nothing new.
-                Some((at, RecordedEntry::Base(state))) => {
-                    if !self.has_begun {
-                        self.has_begun = true;
-                        self.clock = at;
-                        self.state = *state;
-                    }
+            let Some((at, entry)) = self.ahead.pop_front() else {
+                let has_frame = self.unpack(buffer)?;
+                if !has_frame {
+                    return Ok(None);
                 }
-                // This equals the state after the previous messages.
-                Some((_, RecordedEntry::Lab(lab))) => self.state.cluster_state.lab = *lab,
-                Some((_, RecordedEntry::Diagnosis(found))) => {
-                    self.state.cluster_state.diagnosis = (*found).into()
+                continue;
+            };
+
+            match entry {
+                // A later base only repeats the state that the messages before it have built.
+                RecordedEntry::Base(_) if self.has_begun => {}
+                RecordedEntry::Base(state) => {
+                    self.has_begun = true;
+                    self.clock = at;
+                    self.state = *state;
                 }
-                Some((_, RecordedEntry::Watched(watched))) => self.state.cluster_state.watched = watched,
-                Some((_, RecordedEntry::GroupAnalyses(analyses))) => {
-                    self.state.cluster_state.restore_group_analyses(analyses);
+                // These parts of the state follow a base as entries of their own.
+                RecordedEntry::Lab(lab) => self.state.cluster_state.lab = *lab,
+                RecordedEntry::Diagnosis(diagnosis) => {
+                    self.state.cluster_state.diagnosis = (*diagnosis).into()
                 }
-                // A message stays in the queue.
-                Some(entry) => {
-                    let at = entry.0;
-                    self.ahead.push_front(entry);
+                RecordedEntry::Watched(watched) => self.state.cluster_state.watched = watched,
+                RecordedEntry::GroupAnalyses(analyses) => {
+                    self.state.cluster_state.restore_group_analyses(analyses)
+                }
+                message => {
+                    self.ahead.push_front((at, message));
                     return Ok(Some(at));
-                }
-                None => {
-                    if !self.unpack(buffer)? {
-                        return Ok(None);
-                    }
                 }
             }
         }

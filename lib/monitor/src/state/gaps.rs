@@ -76,10 +76,15 @@ impl ClusterState {
     /// Returns each kind of data that could not be read, with the reason and its effect on the diagnosis.
     fn all_gaps(&self) -> Vec<Gap> {
         let Diagnosis { hidden, transactions, rebalances, .. } = &*self.diagnosis;
-        let groups_gap = self.groups.as_ref().and_then(|seen| seen.value.1.first().cloned());
-        let disks_gap = self.watched.nodes.as_ref().and_then(|seen| seen.value.1.clone());
+        let group_list = self.groups.as_ref().map(|seen| &seen.value);
+        let groups_gap = group_list.and_then(|(_, reasons)| reasons.first().cloned());
+        let node_answers = self.watched.nodes.as_ref().map(|seen| &seen.value);
+        let disks_gap = node_answers.and_then(|(_, reason)| reason.clone());
+        let quorum_gap = self.quorum.as_ref().and_then(|seen| denial(&seen.value));
+        let reassignments_gap = self.moving.as_ref().and_then(|seen| denial(&seen.value));
         let mut min_isr_gaps = self.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
         let min_isr_gap = min_isr_gaps.find(|reason| **reason != UnknownReason::NotAsked).cloned();
+        let connectors_gap = self.unrecorded.connect.clone().and_then(Result::err);
 
         let reasons = [
             (Data::Topics, "", hidden.topics.clone().map(UnknownReason::Denied)),
@@ -88,22 +93,10 @@ impl ClusterState {
             (Data::GroupProgress, "stuck rebalances may be missing: ", rebalances.gap.clone()),
             (Data::Groups, "groups may be missing: ", groups_gap),
             (Data::LogDirs, "failed disks may be missing: ", disks_gap),
-            (
-                Data::Quorum,
-                "the quorum is unknown: ",
-                self.quorum.as_ref().and_then(|seen| denial(&seen.value)),
-            ),
-            (
-                Data::Reassignments,
-                "reassignments are unknown: ",
-                self.moving.as_ref().and_then(|seen| denial(&seen.value)),
-            ),
+            (Data::Quorum, "the quorum is unknown: ", quorum_gap),
+            (Data::Reassignments, "reassignments are unknown: ", reassignments_gap),
             (Data::TopicConfigs, "min.insync.replicas is unknown: ", min_isr_gap),
-            (
-                Data::Connectors,
-                "failed connectors may be missing: ",
-                self.unrecorded.connect.clone().and_then(Result::err),
-            ),
+            (Data::Connectors, "failed connectors may be missing: ", connectors_gap),
         ];
         reasons
             .into_iter()

@@ -88,53 +88,26 @@ impl ClusterState {
 
     /// Returns the facts about the nodes of the snapshot, together with these topics and groups.
     fn facts_with(&self, topics: Vec<Topic>, groups: Vec<Arc<GroupSummary>>) -> Facts {
-        let min_isr = |topic: &Topic| {
-            let value = self.configs.get(topic.name.as_str())?.value.min_isr.as_ref().ok()?.to_string();
-            Some((topic.name.clone(), [(MIN_ISR.to_owned(), Setting { value, is_own: false })].into()))
+        let min_isr_config = |topic: &Topic| {
+            let config = &self.configs.get(topic.name.as_str())?.value;
+            let setting = Setting { value: config.min_isr.as_ref().ok()?.to_string(), is_own: false };
+            Some((topic.name.clone(), [(MIN_ISR.to_owned(), setting)].into()))
         };
-        let moving = self.reassignments().iter().map(|moving| {
-            let replicas = self.partition(&moving.topic_partition).map_or(&[][..], |at| at.replicas);
-            (moving.topic_partition.clone(), moving.with_replicas(replicas))
-        });
-        // Eligible leader replicas matter only if a partition is offline, and only while they are current.
-        let is_outdated = |partition| self.elr_age(partition).is_some();
-        let eligible =
-            self.elr.iter().filter(|(partition, _)| self.counts.offline > 0 && !is_outdated(partition));
-
-        let lacks_topics =
-            self.topics_as_of.is_none() || !self.is_counted || self.diagnosis.hidden.topics.is_some();
-        let lacks_min_isr = topics
-            .iter()
-            .filter_map(|topic| self.configs.get(topic.name.as_str()))
-            .any(|seen| seen.value.min_isr.is_err());
-        let mut unknown = BTreeSet::new();
-        if lacks_topics {
-            unknown.insert(Data::Topics);
-        }
-        if lacks_min_isr {
-            unknown.insert(Data::TopicConfigs);
-        }
 
         Facts {
-            unknown,
-            no_answer: self
-                .failures
-                .values()
-                .find(|failure| failure.is_total && self.lost_since().is_some())
-                .map(|failure| failure.error.to_string()),
+            unknown: self.unknown_data(&topics),
+            no_answer: self.connection_error(),
             is_login_failed: self.unrecorded.advice.is_login,
             brokers: self.brokers().iter().map(Broker::node).collect(),
             unreachable: self.unreachable(),
             nodes: self.node_facts(),
-            topic_configs: topics.iter().filter_map(min_isr).collect(),
+            topic_configs: topics.iter().filter_map(min_isr_config).collect(),
             topics,
             profile: self.profile(),
             quorum: self.known_quorum().map(Quorum::status),
             silent_quorum: self.silent_quorum(),
-            under_way: self.moving.as_ref().is_some_and(|seen| seen.value.is_ok()).then(|| moving.collect()),
-            eligible: eligible
-                .filter_map(|(partition, seen)| Some((partition.clone(), seen.value.eligible.clone().ok()?)))
-                .collect(),
+            under_way: self.known_reassignments(),
+            eligible: self.current_eligible_replicas(),
             groups,
             unread_groups: self.diagnosis.undescribed.keys().cloned().collect(),
             transactions: self.diagnosis.transactions.found.clone(),
@@ -143,6 +116,50 @@ impl ClusterState {
             now_ms: self.now.0,
             ..Facts::default()
         }
+    }
+
+    /// Returns the kinds of data that are incomplete: the list of topics, and the configs of these topics.
+    fn unknown_data(&self, topics: &[Topic]) -> BTreeSet<Data> {
+        let mut unknown = BTreeSet::new();
+        if self.topics_as_of.is_none() || !self.is_counted || self.diagnosis.hidden.topics.is_some() {
+            unknown.insert(Data::Topics);
+        }
+
+        let mut configs = topics.iter().filter_map(|topic| self.configs.get(topic.name.as_str()));
+        if configs.any(|seen| seen.value.min_isr.is_err()) {
+            unknown.insert(Data::TopicConfigs);
+        }
+        unknown
+    }
+
+    /// Returns the error of a request that no broker answered, while the cluster is unreachable.
+    fn connection_error(&self) -> Option<String> {
+        let failure = self.failures.values().find(|failure| failure.is_total)?;
+        self.lost_since().is_some().then(|| failure.error.to_string())
+    }
+
+    /// Returns the reassignments in progress, or `None` if they could not be listed.
+    fn known_reassignments(&self) -> Option<BTreeMap<TopicPartition, Reassignment>> {
+        if self.moving.as_ref()?.value.is_err() {
+            return None;
+        }
+        let reassignments = self.reassignments().iter().map(|moving| {
+            let replicas =
+                self.partition(&moving.topic_partition).map_or(&[][..], |partition| partition.replicas);
+            (moving.topic_partition.clone(), moving.with_replicas(replicas))
+        });
+        Some(reassignments.collect())
+    }
+
+    /// Returns the eligible leader replicas that are not outdated. They matter only if a partition is offline.
+    fn current_eligible_replicas(&self) -> BTreeMap<TopicPartition, Vec<NodeId>> {
+        if self.counts.offline == 0 {
+            return BTreeMap::new();
+        }
+        let current = self.elr.iter().filter(|(partition, _)| self.elr_age(partition).is_none());
+        current
+            .filter_map(|(partition, seen)| Some((partition.clone(), seen.value.eligible.clone().ok()?)))
+            .collect()
     }
 
     /// Returns true if another broker answers at the address of this one.
