@@ -141,24 +141,23 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
     let mut has_name = matches!(scope, Some(Scope::Topic(_)));
     let mut has_broker = false;
 
-    for word in filter.split_whitespace().filter(|word| *word != "and") {
-        let option = match screen {
-            Screen::Topics | Screen::Partitions => option(word),
-            _ => None,
+    let has_filter_options = matches!(screen, Screen::Topics | Screen::Partitions);
+    for term in filter.split_whitespace().filter(|term| *term != "and") {
+        let option = if has_filter_options { option(term) } else { None };
+        let Some(option) = option else {
+            unsupported_terms.extend([" ", term]);
+            continue;
         };
-        let is_second_of_its_kind = match &option {
-            Some(option) if option.starts_with("--regex") => std::mem::replace(&mut has_name, true),
-            Some(option) if option.starts_with("--broker") => std::mem::replace(&mut has_broker, true),
-            _ => false,
-        };
-        match option {
-            Some(option) if !is_second_of_its_kind => {
-                if !options.contains(&option) {
-                    options.extend([" ", &option]);
-                }
-            }
-            _ => unsupported_terms.extend([" ", word]),
+
+        let is_name = option.starts_with("--regex");
+        let is_broker = option.starts_with("--broker");
+        if (is_name && has_name) || (is_broker && has_broker) {
+            unsupported_terms.extend([" ", term]);
+        } else if !options.contains(&option) {
+            options.extend([" ", &option]);
         }
+        has_name |= is_name;
+        has_broker |= is_broker;
     }
 
     let list = match scope {

@@ -231,39 +231,64 @@ pub fn pulse(model: &Model, body: Rect) -> Pulse {
 /// partitions, and the history. Unhealthy partitions get their first rows before brokers and groups, and the history
 /// gets what remains.
 fn pulse_heights(model: &Model, height: u16) -> [u16; 4] {
-    let cluster = model.cluster_state();
-    let worst_wanted = match (model.list().rows.len(), cluster.gaps().len()) {
-        (0, 0) if overview::doubt(cluster).is_none() && !model.list().has_folded() => 0,
-        // A gap is a sentence that may take two rows.
-        (0, gaps) => table_rows(2 * gaps),
-        (rows, _) => table_rows(rows),
-    };
-    let worst_min = worst_wanted.min(table_rows(3));
+    let health = health_height(model, height);
+    let mut free = height.saturating_sub(health);
 
-    let further_alarms = cluster.causes().len().saturating_sub(1) as u16;
-    let top = match height {
-        // Each further alarm gets a row, as long as brokers and partitions keep three.
-        ..26 => 5 + further_alarms.min(height.saturating_sub(17)),
-        _ => 9,
-    };
-    let below_top = height.saturating_sub(top);
+    let partitions_wanted = worst_partitions_height(model);
+    let partitions_reserved = partitions_wanted.min(table_rows(3));
+    let shows_partitions = partitions_wanted > 0;
 
-    let group_count = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
-    let middle_wanted = table_rows(cluster.brokers().len().max(group_count).max(2));
-    let middle_share = if worst_wanted == 0 { below_top / 2 } else { below_top / 3 };
-    let middle_max = middle_share.max(table_rows(6)).min(below_top.saturating_sub(worst_min));
-    let middle = middle_wanted.min(middle_max);
-    // A table without room for a row is left out.
-    let middle = if middle > TABLE_FRAME_ROWS { middle } else { 0 };
-    let below_middle = below_top - middle;
+    // Brokers and groups may take an equal share with the bands below them, or six rows if that is more.
+    let share = if shows_partitions { free / 3 } else { free / 2 };
+    let brokers_max = share.max(table_rows(6)).min(free.saturating_sub(partitions_reserved));
+    let brokers = brokers_and_groups_height(model, brokers_max);
+    free -= brokers;
 
     // The history gets the height of the timeline if possible, and all rows that the partitions do not need.
-    let history = match below_middle.saturating_sub(worst_min) {
-        spare if spare < table_rows(2) => 0,
-        spare => spare.min(TIMELINE_ROWS).max(below_middle.saturating_sub(worst_wanted)),
-    };
-    let remaining = below_middle - history;
-    if worst_wanted == 0 { [top, middle + remaining, 0, history] } else { [top, middle, remaining, history] }
+    let available = free.saturating_sub(partitions_reserved);
+    let unneeded = free.saturating_sub(partitions_wanted);
+    let history = if available < table_rows(2) { 0 } else { available.min(TIMELINE_ROWS).max(unneeded) };
+    free -= history;
+
+    if shows_partitions { [health, brokers, free, history] } else { [health, brokers + free, 0, history] }
+}
+
+/// Returns the height of the band with health and quorum on a Pulse page of this height.
+fn health_height(model: &Model, page_height: u16) -> u16 {
+    const SHORT_BAND: u16 = 5;
+    const TALL_BAND: u16 = 9;
+    const TALL_PAGE: u16 = 26;
+    if page_height >= TALL_PAGE {
+        return TALL_BAND;
+    }
+
+    // Each further alarm gets a row, as long as brokers and partitions keep three.
+    let further_alarms = model.cluster_state().causes().len().saturating_sub(1) as u16;
+    let spare = page_height.saturating_sub(SHORT_BAND + 2 * table_rows(3));
+    SHORT_BAND + further_alarms.min(spare)
+}
+
+/// Returns the height that the worst partitions need, or the reasons why none are listed. It is 0 if all partitions
+/// are certainly healthy.
+fn worst_partitions_height(model: &Model) -> u16 {
+    let cluster = model.cluster_state();
+    let list = model.list();
+    if !list.rows.is_empty() {
+        return table_rows(list.rows.len());
+    }
+
+    let gaps = cluster.gaps().len();
+    let are_all_healthy = gaps == 0 && overview::doubt(cluster).is_none() && !list.has_folded();
+    // A gap is a sentence that may take two rows.
+    if are_all_healthy { 0 } else { table_rows(2 * gaps) }
+}
+
+/// Returns the height of the band with brokers and groups, up to `max`. It is 0 if there is no room for a row.
+fn brokers_and_groups_height(model: &Model, max: u16) -> u16 {
+    let cluster = model.cluster_state();
+    let group_count = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
+    let height = table_rows(cluster.brokers().len().max(group_count).max(2)).min(max);
+    if height > TABLE_FRAME_ROWS { height } else { 0 }
 }
 
 /// Returns the areas of events and timeline. If only one of them fits, it is the timeline while the past is shown.
@@ -316,42 +341,65 @@ impl Tab {
     }
 }
 
+/// Form of the tabs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TabForm {
+    /// Full names, with a blank after each.
+    Spaced,
+    /// Full names.
+    Compact,
+    /// Short names.
+    Abbreviated,
+    /// Only the current screen is named.
+    KeysOnly,
+}
+
+impl TabForm {
+    fn name_of(self, screen: Screen, is_current: bool) -> &'static str {
+        match (self, screen) {
+            (Self::Abbreviated, Screen::Partitions) => "Parts",
+            (Self::Abbreviated, Screen::Transactions) => "Txn",
+            (Self::Abbreviated, Screen::Acls) => "ACL",
+            (Self::KeysOnly, _) if !is_current => "",
+            _ => screen.name(),
+        }
+    }
+}
+
 /// Returns the tabs in the most readable form that fits the screen. The last form names only the current screen.
 pub fn tabs(model: &Model) -> Vec<Tab> {
-    let screens =
-        (1..).zip(Screen::ALL).filter(|(_, screen)| *screen != Screen::Lab || model.settings.has_lab);
-    let build_tabs = |(is_spaced, label): (bool, fn(Screen) -> &'static str)| {
-        let mut tabs: Vec<Tab> = Vec::new();
-        for (number, screen) in screens.clone() {
-            let is_current = screen == model.screen();
-            let name = if is_current && label(screen).is_empty() { screen.name() } else { label(screen) };
-            // The current tab always ends with a blank. Without spacing, that blank also starts the next tab.
-            let follows_current = tabs.last().is_some_and(|tab| tab.screen == model.screen());
-            let before = if follows_current && !is_spaced { "" } else { " " };
-            let after = if is_current || is_spaced { " " } else { "" };
-            // The tenth screen has the key 0.
-            let key = format!("{before}{}", number % 10);
-            tabs.push(Tab { screen, key, name: format!(" {name}{after}") });
+    for form in [TabForm::Spaced, TabForm::Compact, TabForm::Abbreviated] {
+        let tabs = tabs_in_form(model, form);
+        let width: usize = tabs.iter().map(Tab::width).sum();
+        // The last tab does not need the blank after it.
+        let ends_with_blank = tabs.last().is_some_and(|tab| tab.name.ends_with(' '));
+        if width - usize::from(ends_with_blank) <= usize::from(model.size.0) {
+            return tabs;
         }
-        tabs
-    };
+    }
+    tabs_in_form(model, TabForm::KeysOnly)
+}
 
-    let short: fn(Screen) -> &'static str = |screen| match screen {
-        Screen::Partitions => "Parts",
-        Screen::Transactions => "Txn",
-        Screen::Acls => "ACL",
-        screen => screen.name(),
-    };
-    let full: fn(Screen) -> &'static str = |screen| screen.name();
-    let none: fn(Screen) -> &'static str = |_| "";
+fn tabs_in_form(model: &Model, form: TabForm) -> Vec<Tab> {
+    let is_spaced = form == TabForm::Spaced;
+    let mut tabs: Vec<Tab> = Vec::new();
+    for (number, screen) in (1..).zip(Screen::ALL) {
+        if screen == Screen::Lab && !model.settings.has_lab {
+            continue;
+        }
 
-    // The last tab does not need the blank after it.
-    let fits = |tabs: &Vec<Tab>| {
-        let blank = tabs.last().is_some_and(|tab| tab.name.ends_with(' '));
-        tabs.iter().map(Tab::width).sum::<usize>() <= usize::from(model.size.0) + usize::from(blank)
-    };
-    let forms = [(true, full), (false, full), (false, short)];
-    forms.into_iter().map(build_tabs).find(fits).unwrap_or_else(|| build_tabs((false, none)))
+        // The current tab always ends with a blank. Without spacing, that blank also starts the next tab.
+        let is_current = screen == model.screen();
+        let follows_current = tabs.last().is_some_and(|tab| tab.screen == model.screen());
+        let before = if follows_current && !is_spaced { "" } else { " " };
+        let after = if is_current || is_spaced { " " } else { "" };
+
+        // The tenth screen has the key 0.
+        let key = format!("{before}{}", number % 10);
+        let name = format!(" {}{after}", form.name_of(screen, is_current));
+        tabs.push(Tab { screen, key, name });
+    }
+    tabs
 }
 
 /// Returns the screen whose tab is at a column.

@@ -205,17 +205,22 @@ impl Term {
 /// Term prepared for many rows: everything that does not depend on the row is computed once.
 struct PreparedTerm<'a> {
     is_negated: bool,
-    what: SearchedText<'a>,
+    what: PreparedCondition<'a>,
 }
 
-enum SearchedText<'a> {
+enum PreparedCondition<'a> {
     /// Word, and the columns that may contain it.
     Word(&'a str, Vec<TextMatcher>),
     /// Comparison, and the rows that have a value.
-    Compare { column: &'static Column, op: Comparison, value: OperandPair<'a>, filled: Option<Vec<RowId>> },
+    Compare {
+        column: &'static Column,
+        op: Comparison,
+        value: PreparedOperand<'a>,
+        rows_with_value: Option<Vec<RowId>>,
+    },
 }
 
-enum OperandPair<'a> {
+enum PreparedOperand<'a> {
     Number(f64),
     Text(&'a str),
     Column(&'static Column),
@@ -238,34 +243,23 @@ impl<'a> PreparedTerm<'a> {
 
         let what = match &term.what {
             Condition::Word(word) => {
-                // Skip columns of numbers, and columns with a fixed set of words that do not contain this one.
-                let may_contain_word = |column: &&Column| {
-                    let is_in = |words: &[&str]| words.iter().any(|known| contains_word(column, known, word));
-                    let is_numeric = column.is_right;
-                    !is_numeric && column.words.is_none_or(is_in)
-                };
-                let matcher = |column: &'static Column| {
-                    // Searching all texts at once requires a settled snapshot.
-                    let search = if cluster.is_counted { column.search } else { None };
-                    TextMatcher { column, last: None, found: search.map(|search| search(cluster, word)) }
-                };
-                SearchedText::Word(word, columns.iter().filter(may_contain_word).map(matcher).collect())
+                PreparedCondition::Word(word, TextMatcher::all_for(word, cluster, columns))
             }
             Condition::Compare { field, op, value } => {
                 let field = column(field);
                 let value = match value {
-                    Operand::Number(number) => OperandPair::Number(*number),
+                    Operand::Number(number) => PreparedOperand::Number(*number),
                     Operand::Text(text) => {
                         let synonym = field.synonyms.iter().find(|(synonym, _)| synonym == text);
-                        OperandPair::Text(synonym.map_or(text.as_str(), |(_, value)| *value))
+                        PreparedOperand::Text(synonym.map_or(text.as_str(), |(_, value)| *value))
                     }
-                    Operand::Field(other) => OperandPair::Column(column(other)),
+                    Operand::Field(other) => PreparedOperand::Column(column(other)),
                 };
-                SearchedText::Compare {
+                PreparedCondition::Compare {
                     column: field,
                     op: *op,
                     value,
-                    filled: field.filled.map(|filled| filled(cluster)),
+                    rows_with_value: field.filled.map(|find_rows| find_rows(cluster)),
                 }
             }
         };
@@ -273,21 +267,21 @@ impl<'a> PreparedTerm<'a> {
     }
 
     fn select(&mut self, cluster: &ClusterState, rows: &[RowId]) -> Vec<RowId> {
-        if let SearchedText::Compare { column, op, value, .. } = &self.what
+        if let PreparedCondition::Compare { column, op, value, .. } = &self.what
             && cluster.is_counted
             && let Some(numbers) = column.numbers
         {
             let right = match value {
-                OperandPair::Number(number) => Some(NumericOperand::Same(*number)),
-                OperandPair::Column(other) => other.numbers.map(NumericOperand::Each),
-                OperandPair::Text(_) => None,
+                PreparedOperand::Number(number) => Some(NumericOperand::Same(*number)),
+                PreparedOperand::Column(other) => other.numbers.map(NumericOperand::Each),
+                PreparedOperand::Text(_) => None,
             };
             if let Some(right) = right {
                 return select_by_numbers(cluster, rows, numbers, *op, right, self.is_negated);
             }
         }
 
-        if let SearchedText::Word(_, texts) = &self.what
+        if let PreparedCondition::Word(_, texts) = &self.what
             && let [TextMatcher { column: Column { order: Some(order), .. }, found: Some(found), .. }] =
                 &texts[..]
         {
@@ -300,16 +294,20 @@ impl<'a> PreparedTerm<'a> {
 
     fn matches(&mut self, cluster: &ClusterState, row: RowId) -> bool {
         let found = match &mut self.what {
-            SearchedText::Word(word, texts) => texts.iter_mut().any(|texts| texts.hold(word, cluster, row)),
-            SearchedText::Compare { filled: Some(filled), .. } if filled.binary_search(&row).is_err() => {
+            PreparedCondition::Word(word, texts) => {
+                texts.iter_mut().any(|texts| texts.hold(word, cluster, row))
+            }
+            PreparedCondition::Compare { rows_with_value: Some(rows), .. }
+                if rows.binary_search(&row).is_err() =>
+            {
                 false
             }
-            SearchedText::Compare { column, op, value, .. } => {
+            PreparedCondition::Compare { column, op, value, .. } => {
                 let left = (column.value)(cluster, row);
                 match value {
-                    OperandPair::Number(number) => compare_number(&left, *op, *number),
-                    OperandPair::Text(text) => compare_text(&left, *op, text),
-                    OperandPair::Column(other) => compare(&left, *op, &(other.value)(cluster, row)),
+                    PreparedOperand::Number(number) => compare_number(&left, *op, *number),
+                    PreparedOperand::Text(text) => compare_text(&left, *op, text),
+                    PreparedOperand::Column(other) => compare(&left, *op, &(other.value)(cluster, row)),
                 }
             }
         };
@@ -371,6 +369,24 @@ impl Comparison {
 }
 
 impl TextMatcher {
+    /// Returns a matcher for each column that may contain the word.
+    fn all_for(word: &str, cluster: &ClusterState, columns: &'static [Column]) -> Vec<Self> {
+        let mut matchers = Vec::new();
+        for column in columns {
+            let is_numeric = column.is_right;
+            // Some columns have a fixed set of words.
+            let has_word = |words: &[&str]| words.iter().any(|known| contains_word(column, known, word));
+            if is_numeric || !column.words.is_none_or(has_word) {
+                continue;
+            }
+
+            // Searching all texts at once requires a settled snapshot.
+            let search = if cluster.is_counted { column.search } else { None };
+            matchers.push(Self { column, last: None, found: search.map(|search| search(cluster, word)) });
+        }
+        matchers
+    }
+
     fn hold(&mut self, word: &str, cluster: &ClusterState, row: RowId) -> bool {
         let order = self.column.order.map(|order| order(row));
         if let (Some(found), Some(order)) = (&self.found, order) {

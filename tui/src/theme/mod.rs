@@ -177,21 +177,13 @@ impl Theme {
             };
         };
 
-        // The first 16 colours differ between terminals. Reversing one keeps the contrast that it has as text.
-        let filled = |(back, text): (u8, u8), otherwise: Color| {
-            if self.has_256 {
-                plain.bg(Color::Indexed(back)).fg(Color::Indexed(text))
-            } else {
-                plain.fg(otherwise).reversed()
-            }
-        };
+        // Numbers are indexes into the 256 colours of a terminal. A pair is a background and its text.
         let is_light = self.palette == Palette::Light;
-
         match part {
-            Part::Tab => filled(colours.cursor, colours.title).bold(),
-            Part::Cursor => filled(colours.cursor, colours.title),
+            Part::Tab => self.filled(colours.cursor, colours.title).bold(),
+            Part::Cursor => self.filled(colours.cursor, colours.title),
             Part::CursorAway if !self.has_256 => plain.underlined(),
-            Part::CursorAway => filled(if is_light { (254, 16) } else { (237, 231) }, colours.title),
+            Part::CursorAway => self.filled(if is_light { (254, 16) } else { (237, 231) }, colours.title),
             Part::Title | Part::Key => bold.fg(colours.title),
             Part::Focus => plain.fg(colours.title),
             Part::Rule => match colours.dim {
@@ -199,11 +191,23 @@ impl Theme {
                 dim => dim.map_or(plain, |dim| plain.fg(dim)),
             },
             Part::Head => bold,
-            Part::Alarm if self.palette == Palette::Deuteranopia => filled((208, 16), colours.bad).bold(),
-            Part::Alarm => filled((160, 231), colours.bad).bold(),
-            Part::Warning => filled((221, 16), colours.warn).bold(),
+            Part::Alarm if self.palette == Palette::Deuteranopia => {
+                self.filled((208, 16), colours.bad).bold()
+            }
+            Part::Alarm => self.filled((160, 231), colours.bad).bold(),
+            Part::Warning => self.filled((221, 16), colours.warn).bold(),
             Part::Changed => bold.fg(colours.leader).reversed(),
-            Part::Past => filled((183, 16), Color::Magenta).bold(),
+            Part::Past => self.filled((183, 16), Color::Magenta).bold(),
+        }
+    }
+
+    /// Returns a style with a coloured background. A terminal without 256 colours gets `fallback` in reverse.
+    fn filled(&self, (background, text): (u8, u8), fallback: Color) -> Style {
+        if self.has_256 {
+            Style::new().bg(Color::Indexed(background)).fg(Color::Indexed(text))
+        } else {
+            // The first 16 colours differ between terminals. Reversing one keeps the contrast that it has as text.
+            Style::new().fg(fallback).reversed()
         }
     }
 

@@ -156,9 +156,9 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
             model.overlay = dialog.form.map(Overlay::Form);
             return Vec::new();
         }
-        // The rest of a word that began during the dry run must not confirm.
+        // Text typed during the dry run is kept, so that a `y` later in the same word does not confirm.
         (ChangeProgress::Trying, _) => _ = edit(&mut dialog.typed, key),
-        (ChangeProgress::Asking, code) => return agree(model, key, code, dialog),
+        (ChangeProgress::Asking, _) => return confirmation_key(model, key, dialog),
         (ChangeProgress::Doing | ChangeProgress::Done(_), _) => {}
     }
     model.open(Overlay::Change(dialog))
@@ -166,34 +166,30 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
 
 /// Handles a confirmation, `y` or the required text, and then starts the command. A `y` inside other text does not
 /// confirm anything.
-fn agree(model: &mut Model, key: Key, code: KeyCode, mut dialog: Box<Dialog>) -> Vec<Cmd> {
+fn confirmation_key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
     if key.ctrl || key.alt {
         edit(&mut dialog.typed, key);
         return model.open(Overlay::Change(dialog));
     }
 
-    let is_agreed = match (&dialog.word, code) {
+    let is_confirmed = match (&dialog.word, key.code) {
         (None, KeyCode::Char('y' | 'Y')) if dialog.typed.is_empty() => true,
         (None, KeyCode::Char('n' | 'N')) if dialog.typed.is_empty() => {
             return model.notify("nothing was changed");
-        }
-        (None, _) => {
-            edit(&mut dialog.typed, key);
-            false
         }
         (Some(word), KeyCode::Enter) if dialog.typed.trim() != word => {
             model.show_notice(format!("not sent: type {word}, or press esc to cancel"));
             false
         }
         (Some(_), KeyCode::Enter) => true,
-        (Some(_), _) => {
+        _ => {
             edit(&mut dialog.typed, key);
             false
         }
     };
 
     let mut commands = Vec::new();
-    if is_agreed {
+    if is_confirmed {
         let is_trial = false;
         commands = send(model, &dialog.change, dialog.typed.trim().to_owned(), is_trial);
         dialog.progress = ChangeProgress::Doing;
@@ -228,41 +224,51 @@ pub fn ended(model: &mut Model, command_run: &RunningCommand, ran: CommandResult
 
 /// Advances the dialog after its command or, with `is_trial`, its dry run has ended: asks for confirmation, closes with
 /// a notice, returns to the form with the error, or shows the output.
-fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandResult, is_trial: bool) {
-    if let Some(word) = ran.wanted.take()
-        && !is_trial
-    {
+fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut result: CommandResult, is_trial: bool) {
+    let required_word = result.wanted.take();
+    if !is_trial && required_word.is_some() {
         // The context protects this resource and requires a different text.
-        dialog.word = Some(word);
+        dialog.word = required_word;
         dialog.typed.clear();
         dialog.progress = ChangeProgress::Asking;
-    } else if is_trial && ran.code == 0 {
-        // A `y` that came before the preview confirms nothing, but must not block the next one.
-        if dialog.typed.eq_ignore_ascii_case("y") {
-            dialog.typed.clear();
-        }
-        // For a change that loses nothing, `y` is enough.
-        if ran.is_harmless {
-            dialog.word = None;
-        }
-        if dialog.word.is_some() {
-            dialog.typed.clear();
-        }
-        dialog.tried = Some(ran);
-        dialog.progress = ChangeProgress::Asking;
-    } else if !is_trial && ran.code == 0 && !dialog.change.has_dry_run() {
-        model.show_notice(format!("done: {}", dialog.change.request()));
+        model.overlay = Some(Overlay::Change(dialog));
         return;
-    } else if ran.code != 0
-        && let Some(form) = dialog.form.take()
-    {
-        let error = Some(format!("{}{}", ran.said, ran.output).trim().to_owned());
-        model.overlay = Some(Overlay::Form(Form { error, ..form }));
-        return;
-    } else {
-        dialog.progress = ChangeProgress::Done(ran);
-        dialog.top = 0;
     }
+
+    let has_failed = result.code != 0;
+    if has_failed && let Some(form) = dialog.form.take() {
+        let error = Some(format!("{}{}", result.said, result.output).trim().to_owned());
+        model.overlay = Some(Overlay::Form(Form { error, ..form }));
+    } else if has_failed {
+        show_output(model, dialog, result);
+    } else if is_trial {
+        ask_for_confirmation(model, dialog, result);
+    } else if dialog.change.has_dry_run() {
+        show_output(model, dialog, result);
+    } else {
+        model.show_notice(format!("done: {}", dialog.change.request()));
+    }
+}
+
+/// Shows the result of a successful dry run, and waits for the confirmation.
+fn ask_for_confirmation(model: &mut Model, mut dialog: Box<Dialog>, dry_run: CommandResult) {
+    // For a change that loses nothing, `y` is enough.
+    if dry_run.is_harmless {
+        dialog.word = None;
+    }
+    // Input that came before the preview confirms nothing. An early `y` must not block the next one.
+    if dialog.word.is_some() || dialog.typed.eq_ignore_ascii_case("y") {
+        dialog.typed.clear();
+    }
+
+    dialog.tried = Some(dry_run);
+    dialog.progress = ChangeProgress::Asking;
+    model.overlay = Some(Overlay::Change(dialog));
+}
+
+fn show_output(model: &mut Model, mut dialog: Box<Dialog>, result: CommandResult) {
+    dialog.progress = ChangeProgress::Done(result);
+    dialog.top = 0;
     model.overlay = Some(Overlay::Change(dialog));
 }
 

@@ -92,14 +92,15 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
         ClusterUpdate::Observed(observation) => {
             model.is_stale |= changes_rows(model, &observation);
             live_state(model).observe(observation);
-            // Unchanged topics do not affect the lists.
-            model.is_stale |= !model.live.is_counted;
+            // An observation that changes a topic marks the totals as outdated.
+            let has_changed_topics = !model.live.is_counted;
+            model.is_stale |= has_changed_topics;
         }
         ClusterUpdate::Events(events) => {
             model.is_stale = true;
-            let fenced_brokers = suspects(&events).into_iter().map(DataRequest::Reach);
-            let new_epochs = elected(model, &events).map(DataRequest::Epochs);
-            let requests: Vec<_> = fenced_brokers.chain(new_epochs).collect();
+            let connection_tests = fenced_brokers(&events).into_iter().map(DataRequest::Reach);
+            let epoch_history = open_partition_with_new_leader(model, &events).map(DataRequest::Epochs);
+            let requests: Vec<_> = connection_tests.chain(epoch_history).collect();
             live_state(model).apply_events(events);
             return requests.into_iter().map(|request| Cmd::Poll(PollerCommand::Ask(request))).collect();
         }
@@ -177,7 +178,7 @@ fn changes_rows(model: &Model, observation: &Observation) -> bool {
 }
 
 /// Returns the brokers that were fenced. Connection attempts show whether they still run.
-fn suspects(events: &[kr_monitor::event::Event]) -> BTreeSet<NodeId> {
+fn fenced_brokers(events: &[kr_monitor::event::Event]) -> BTreeSet<NodeId> {
     events
         .iter()
         .filter_map(|event| match &event.change {
@@ -188,7 +189,10 @@ fn suspects(events: &[kr_monitor::event::Event]) -> BTreeSet<NodeId> {
 }
 
 /// Returns the partition of the page if it has a new leader, because its epochs must then be requested again.
-fn elected(model: &Model, events: &[kr_monitor::event::Event]) -> Option<TopicPartition> {
+fn open_partition_with_new_leader(
+    model: &Model,
+    events: &[kr_monitor::event::Event],
+) -> Option<TopicPartition> {
     let Page::Detail(Entity::Partition(open)) = model.page() else { return None };
     let is_of_it = |event: &kr_monitor::event::Event| match &event.change {
         Change::Leader { topic_partition, .. } => topic_partition == open,
@@ -675,11 +679,13 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
     }
 
     if model.shows_overview() {
-        // A click selects a broker or group. A click elsewhere first only clears that selection.
         let clicked = overview_keys::entity_at(model, (mouse.column, mouse.row).into());
         let previous = std::mem::replace(&mut model.picked, clicked.clone());
-        if clicked.is_some() || previous.is_some() {
-            return if clicked == previous { open_selected(model) } else { Vec::new() };
+        match (clicked, previous) {
+            (Some(clicked), Some(previous)) if clicked == previous => return open_selected(model),
+            // The click has selected a broker or group, or has cleared that selection.
+            (Some(_), _) | (None, Some(_)) => return Vec::new(),
+            (None, None) => {}
         }
     }
 
@@ -688,8 +694,11 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
         return Vec::new();
     }
     model.in_detail = false;
+    click_row(model, model.list().top + usize::from(mouse.row - rows.y))
+}
 
-    let position = model.list().top + usize::from(mouse.row - rows.y);
+/// Selects the row at a position of the list, or opens it if it is already selected.
+fn click_row(model: &mut Model, position: usize) -> Vec<Cmd> {
     if position >= model.list().rows.len() {
         return Vec::new();
     }
@@ -703,68 +712,86 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
 
 /// Returns the content of the screen, so that the poller keeps it current.
 fn displayed_content(model: &Model) -> DisplayedContent {
-    let mut focus = DisplayedContent::default();
-    let Some(layout) = Areas::of(model) else { return focus };
-    let cluster = model.cluster_state();
-    let screen = model.screen();
-    let list = model.list();
+    let mut content = DisplayedContent::default();
+    let Some(layout) = Areas::of(model) else { return content };
 
-    let height = usize::from(layout.list(model).height).min(FOCUS_MAX);
-    let shown = list.rows.iter().skip(list.top).take(height);
-    let mut entities: Vec<Entity> = match model.page() {
-        Page::List { .. } => shown.filter_map(|row| (screen.table().entity)(cluster, *row)).collect(),
-        Page::Detail(entity) => vec![entity.clone()],
-    };
-    entities.extend(model.subject_partition().cloned().map(Entity::Partition));
-    entities.extend(model.record_source().and_then(|source| source.group.clone()).map(Entity::Group));
-
-    for entity in entities {
+    for entity in displayed_entities(model, &layout) {
         match entity {
             Entity::Partition(partition) => {
-                focus.topics.push(partition.topic.clone());
-                focus.partitions.push(partition);
+                content.topics.push(partition.topic.clone());
+                content.partitions.push(partition);
             }
-            Entity::Topic(name) => focus.topics.push(name),
-            Entity::Group(id) => focus.groups.push(id),
-            Entity::Transaction(_) | Entity::Acl(_) => {}
-            Entity::Broker(_)
+            Entity::Topic(name) => content.topics.push(name),
+            Entity::Group(id) => content.groups.push(id),
+            Entity::Transaction(_)
+            | Entity::Acl(_)
+            | Entity::Broker(_)
             | Entity::Voter(_)
             | Entity::Event(_)
             | Entity::Records(_)
             | Entity::Record(..) => {}
         }
     }
-    focus.topics.sort();
-    focus.topics.dedup();
-    focus.partitions.sort();
-    focus.partitions.dedup();
+    content.topics.sort();
+    content.topics.dedup();
+    content.partitions.sort();
+    content.partitions.dedup();
 
-    let shows_overview = model.shows_overview();
-    focus.group_list = screen == Screen::Groups || shows_overview;
-    if shows_overview {
-        let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);
-        // Groups with problems are shown first.
-        let stuck = cluster.groups_with_problems().into_iter().take(20).map(|group| Arc::clone(&group.id));
-        let shown: BTreeSet<Arc<str>> = known.take(20).map(|group| group.id.clone()).chain(stuck).collect();
-        focus.groups = shown.into_iter().collect();
+    if model.shows_overview() {
+        content.groups = groups_of_overview(model.cluster_state());
+    }
+    content.group_list = model.screen() == Screen::Groups || model.shows_overview();
+    content.sizes = shows_sizes(model, &layout);
+    content.lab = model.screen() == Screen::Lab;
+
+    // The header counts alarms on every page. These depend on reassignments, because a replica that is being added is
+    // no problem.
+    content.alarms = true;
+    content.moves = true;
+
+    page_needs::add(model, &layout, &mut content);
+    content
+}
+
+/// Returns the objects of the visible rows or of the detail page, and the partition and group that the page refers to.
+fn displayed_entities(model: &Model, layout: &Areas) -> Vec<Entity> {
+    let mut entities: Vec<Entity> = match model.page() {
+        Page::List { .. } => {
+            let list = model.list();
+            let height = usize::from(layout.list(model).height).min(FOCUS_MAX);
+            let visible_rows = list.rows.iter().skip(list.top).take(height);
+            let entity_of = model.screen().table().entity;
+            visible_rows.filter_map(|row| entity_of(model.cluster_state(), *row)).collect()
+        }
+        Page::Detail(entity) => vec![entity.clone()],
+    };
+    entities.extend(model.subject_partition().cloned().map(Entity::Partition));
+    entities.extend(model.record_source().and_then(|source| source.group.clone()).map(Entity::Group));
+    entities
+}
+
+/// Returns the groups that the overview may show: the first ones with problems, and the first ones of the list.
+fn groups_of_overview(cluster: &ClusterState) -> Vec<Arc<str>> {
+    const GROUPS_MAX: usize = 20;
+    let listed = cluster.groups.iter().flat_map(|seen| &seen.value.0).take(GROUPS_MAX);
+    let with_problems = cluster.groups_with_problems().into_iter().take(GROUPS_MAX);
+
+    let mut ids: BTreeSet<Arc<str>> = listed.map(|group| Arc::clone(&group.id)).collect();
+    ids.extend(with_problems.map(|group| Arc::clone(&group.id)));
+    ids.into_iter().collect()
+}
+
+/// Returns true if the page shows sizes of replicas or disks.
+fn shows_sizes(model: &Model, layout: &Areas) -> bool {
+    if let Page::Detail(entity) = model.page() {
+        return matches!(entity, Entity::Partition(_) | Entity::Broker(_));
     }
 
-    let shows_column = |id: &str| {
-        let column = screen.table().column(id);
-        matches!(model.page(), Page::List { .. })
-            && column.is_some_and(|column| !list.hidden.contains(column.id))
-    };
+    let list = model.list();
+    let shows_column =
+        |id: &str| model.screen().table().column(id).is_some_and(|column| !list.hidden.contains(column.id));
     let is_wide = layout.main.width >= 100;
     // The Pulse page lists only unhealthy partitions.
-    let is_without_table = screen == Screen::Pulse && list.rows.is_empty();
-    focus.sizes = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Broker(_)))
-        || (is_wide && !is_without_table && (shows_column("size") || shows_column("disk")));
-
-    // Reassignments are needed on every page, because the header counts alarms, and replicas being added are no
-    // problem.
-    focus.moves = true;
-    focus.alarms = true;
-    focus.lab = screen == Screen::Lab;
-    page_needs::add(model, &layout, &mut focus);
-    focus
+    let is_without_table = model.screen() == Screen::Pulse && list.rows.is_empty();
+    is_wide && !is_without_table && (shows_column("size") || shows_column("disk"))
 }

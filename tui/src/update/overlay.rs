@@ -315,37 +315,43 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
     let state = model.cluster_state();
     let are_topics_loaded = state.topics_as_of.is_some();
     let hidden = &state.diagnosis.hidden;
-    // The word "no" precedes this text.
-    let noun = |noun: &str, may_be_hidden| {
-        if may_be_hidden { format!("permission to see it, or no {noun}") } else { noun.to_owned() }
+    let not_found = |subject: String, may_be_hidden: bool| {
+        if may_be_hidden {
+            format!("no permission to see it, or no {subject}")
+        } else {
+            format!("no {subject}")
+        }
     };
 
     match page {
         Page::List { scope: Some(Scope::Topic(name)), .. }
         | Page::Detail(Entity::Records(RecordSource { topic: name, .. })) => {
-            let names = state.topics.iter().map(|topic| &*topic.columns.name);
-            let similar: Vec<&str> = names.filter(|known| known.contains(&**name)).take(3).collect();
-            let hint =
-                if similar.is_empty() { String::new() } else { format!("; similar: {}", similar.join(", ")) };
-            (are_topics_loaded && state.topic(name).is_none())
-                .then(|| format!("no {} {name}{hint}", noun("topic", hidden.topics.is_some())))
+            let is_missing = are_topics_loaded && state.topic(name).is_none();
+            let hint = similar_topics_hint(model, name);
+            is_missing.then(|| not_found(format!("topic {name}{hint}"), hidden.topics.is_some()))
         }
         Page::Detail(Entity::Partition(partition)) => {
             let is_missing = are_topics_loaded && state.partition(partition).is_none();
-            is_missing.then(|| format!("no {} {partition}", noun("partition", hidden.topics.is_some())))
+            is_missing.then(|| not_found(format!("partition {partition}"), hidden.topics.is_some()))
         }
         Page::Detail(Entity::Group(id)) => {
-            let groups = &state.groups.as_ref()?.value.0;
-            groups
-                .iter()
-                .all(|group| group.id != *id)
-                .then(|| format!("no {} {id}", noun("group", hidden.groups.is_some())))
+            let (groups, _) = &state.groups.as_ref()?.value;
+            let is_missing = groups.iter().all(|group| group.id != *id);
+            is_missing.then(|| not_found(format!("group {id}"), hidden.groups.is_some()))
         }
         Page::Detail(Entity::Broker(id)) => {
-            (state.cluster.is_some() && state.broker(*id).is_none()).then(|| format!("no broker {id}"))
+            let is_missing = state.cluster.is_some() && state.broker(*id).is_none();
+            is_missing.then(|| format!("no broker {id}"))
         }
         _ => None,
     }
+}
+
+/// Formats the first topics that contain a name as `; similar: a, b`. Empty if there are none.
+fn similar_topics_hint(model: &Model, name: &str) -> String {
+    let names = model.cluster_state().topics.iter().map(|topic| &*topic.columns.name);
+    let similar: Vec<&str> = names.filter(|known| known.contains(name)).take(3).collect();
+    if similar.is_empty() { String::new() } else { format!("; similar: {}", similar.join(", ")) }
 }
 
 /// Parses the name of an object, such as `topic orders`, `records orders`, `partition orders-7`, `broker 3` or `group billing`.

@@ -92,10 +92,9 @@ fn next_partition(model: &mut Model) -> Vec<Cmd> {
 /// Prepares the records page for drawing: applies a report that arrived during a pause, scrolls to the selection, and
 /// formats the displayed record. Closes the page of a record that is no longer selected.
 fn prepare(model: &mut Model) {
-    if model.frozen.is_none()
-        && let Some(held) = model.records.as_mut().and_then(|browser| browser.held.take())
-    {
-        updated(model, held);
+    let is_paused = model.frozen.is_some();
+    if !is_paused && let Some(report) = model.records.as_mut().and_then(|browser| browser.held.take()) {
+        updated(model, report);
     }
 
     let panes = RecordPanes::of(model);
@@ -103,28 +102,38 @@ fn prepare(model: &mut Model) {
     let Some(browser) = &mut model.records else { return };
     browser.scroll(panes.rows());
 
-    // An opened record stays displayed; otherwise the selected one is. Formatting is repeated only after a change.
-    let formatted = browser.detail.as_ref().map(|detail| &detail.record);
-    let is_opened = |record: &&Arc<FoundRecord>| Some(identity(record)) == opened;
-    let record = formatted.filter(is_opened).or(browser.row(browser.position)).cloned();
-    let area = panes.record.map(|pane| pane.inner(PANE_MARGIN));
-    let width = area.map_or(u16::MAX, |area| area.width);
-    let is_same =
-        formatted.zip(record.as_ref()).is_some_and(|(formatted, record)| Arc::ptr_eq(formatted, record));
-    if !is_same || browser.detail.as_ref().is_some_and(|detail| detail.width != width) {
+    // A record is formatted again only if it or the width has changed.
+    let record = displayed_record(browser, opened.as_ref());
+    let record_area = panes.record.map(|pane| pane.inner(PANE_MARGIN));
+    let width = record_area.map_or(u16::MAX, |area| area.width);
+    let is_formatted = match (&browser.detail, &record) {
+        (Some(detail), Some(record)) => Arc::ptr_eq(&detail.record, record) && detail.width == width,
+        _ => false,
+    };
+    if !is_formatted {
         browser.detail = record.map(|record| Arc::new(RecordDetail::of(record, &model.live.zone, width)));
     }
 
-    if let Some(area) = area {
-        let lines = browser.detail.as_ref().map_or(0, |detail| detail.lines.len());
-        model.detail_top = model.detail_top.min(lines.saturating_sub(usize::from(area.height)));
+    if let Some(area) = record_area {
+        let line_count = browser.detail.as_ref().map_or(0, |detail| detail.lines.len());
+        let top_max = line_count.saturating_sub(usize::from(area.height));
+        model.detail_top = model.detail_top.min(top_max);
     } else if panes.list.is_some() {
+        // The list is the only pane, so it has the focus.
         model.in_detail = false;
     }
 
     // The key for the previous page can lead to a record that is no longer selected.
     if opened.is_some() && opened != selected(model) {
         model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
+    }
+}
+
+/// Returns the record to display. An opened record stays displayed; otherwise the selected one is.
+fn displayed_record(browser: &RecordBrowser, opened: Option<&Entity>) -> Option<Arc<FoundRecord>> {
+    match &browser.detail {
+        Some(detail) if opened == Some(&identity(&detail.record)) => Some(Arc::clone(&detail.record)),
+        _ => browser.row(browser.position).cloned(),
     }
 }
 

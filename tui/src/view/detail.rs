@@ -136,26 +136,19 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
     let cluster = model.cluster_state();
     lines.extend(causes::titles(model, &Subject::Partition(topic_partition.clone()), width));
 
-    let all = explain::explain(cluster, topic_partition);
-    if all.is_empty() && cluster.partition(topic_partition).is_some() {
+    let explanations = explain::explain(cluster, topic_partition);
+    if explanations.is_empty()
+        && let Some(partition) = cluster.partition(topic_partition)
+    {
         lines.push(section(theme, "Why?", width));
-        let isr = cluster.partition(topic_partition).map_or(&[][..], |partition| partition.isr);
-        let silent = isr.iter().find(|id| cluster.is_silent(**id));
-        let doubt = match (silent, &cluster.diagnosis.transactions.gap) {
-            (Some(id), _) => Some(format!("broker {id} does not answer")),
-            _ if cluster.is_quorum_lost() => {
-                Some("no controller answers, so this may be outdated".to_owned())
-            }
-            (None, gap) => gap.as_ref().map(|gap| format!("hanging transactions are unknown: {gap}")),
-        };
-        let text = match doubt {
+        let text = match doubt_about_health(model, partition.isr) {
             Some(doubt) => format!("it has a leader and all replicas are in the ISR, but {doubt}"),
             None => "no problems: it has a leader and all replicas are in sync".to_owned(),
         };
         add(lines, theme.line(text, Tone::Plain), width, 0);
     }
 
-    for (index, finding) in all.into_iter().enumerate() {
+    for (index, finding) in explanations.into_iter().enumerate() {
         let question = if index == 0 { "Why?" } else { "Why else?" };
         let title = format!("{question} ({})", finding.confidence.name());
         lines.push(section(theme, title, width));
@@ -168,13 +161,26 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
             add(lines, line, width, 2);
         }
 
-        let so = theme.span("so   ", Part::Key) + theme.span(finding.conclusion, Tone::Note);
-        add(lines, so, width, 5);
+        let conclusion = theme.span("so   ", Part::Key) + theme.span(finding.conclusion, Tone::Note);
+        add(lines, conclusion, width, 5);
         for (index, step) in finding.next.iter().enumerate() {
             let label = theme.span(if index == 0 { "next " } else { "     " }, Part::Key);
             add(lines, label + theme.plain(crate::cli_equivalent::in_advice(model, step)), width, 5);
         }
     }
+}
+
+/// Returns the reason why a partition with this ISR and without findings may still have a problem.
+fn doubt_about_health(model: &Model, isr: &[NodeId]) -> Option<String> {
+    let cluster = model.cluster_state();
+    if let Some(id) = isr.iter().find(|id| cluster.is_silent(**id)) {
+        return Some(format!("broker {id} does not answer"));
+    }
+    if cluster.is_quorum_lost() {
+        return Some("no controller answers, so this may be outdated".to_owned());
+    }
+    let gap = cluster.diagnosis.transactions.gap.as_ref()?;
+    Some(format!("hanging transactions are unknown: {gap}"))
 }
 
 /// Adds the newest events of a scope.
@@ -253,7 +259,7 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
 
     let title = if broker.is_fenced { "Effect of its failure" } else { "If it fails now" };
     lines.push(section(theme, title, width));
-    blast(model, id, broker.is_fenced, width, &mut lines);
+    add_failure_effect(model, id, broker.is_fenced, width, &mut lines);
     disks(model, id, width, &mut lines);
     lines.push(section(theme, "Events of this broker", width));
     add_newest_events(model, &Scope::Broker(id), width, &mut lines);
@@ -271,7 +277,13 @@ fn describe_reachability(reach: &Reachability) -> String {
 }
 
 /// Adds the effect of a broker's failure on the partitions: the actual one if it is fenced, otherwise a prediction.
-fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec<Line<'static>>) {
+fn add_failure_effect(
+    model: &Model,
+    id: NodeId,
+    is_fenced: bool,
+    width: u16,
+    lines: &mut Vec<Line<'static>>,
+) {
     let theme = model.theme;
     let cluster = model.cluster_state();
     if is_fenced {
@@ -286,25 +298,29 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
         return;
     }
 
-    let blast = explain::blast(cluster, id);
-    let tone = if blast.offline > 0 {
+    let predicted = explain::blast(cluster, id);
+    let tone = if predicted.offline > 0 {
         Tone::Bad
-    } else if blast.under_min > 0 {
+    } else if predicted.under_min > 0 {
         Tone::Warn
     } else {
         Tone::Good
     };
-    let line = theme.plain(format!("another leader for {}, ", format::counted(blast.leaders, "partition")))
-        + theme.span(format!("{} fall below min ISR, {} go offline", blast.under_min, blast.offline), tone);
+    let line = theme
+        .plain(format!("another leader for {}, ", format::counted(predicted.leaders, "partition")))
+        + theme.span(
+            format!("{} fall below min ISR, {} go offline", predicted.under_min, predicted.offline),
+            tone,
+        );
     add(lines, line, width, 0);
 
     if let Some(reason) = explain::no_failover(cluster, &[id]) {
         add(lines, theme.line(format!("but {reason}"), Tone::Bad), width, 0);
     }
-    if blast.unknown > 0 {
+    if predicted.unknown > 0 {
         let text = format!(
             "min.insync.replicas of {} is unknown so far",
-            format::counted(blast.unknown, "partition")
+            format::counted(predicted.unknown, "partition")
         );
         add(lines, theme.line(text, Tone::Dim), width, 0);
     }

@@ -241,34 +241,26 @@ impl GroupPage<'_> {
             add(expected, Tone::Dim);
         }
 
-        // The findings would blame the members.
+        // If the cluster blocks the group, the findings are left out, because they would blame the members.
         if let Some(cause) = cluster.causes().iter().find(|cause| cause.blocks(self.id)) {
             add("the cause is in the cluster, not in the members".to_owned(), Tone::Bad);
             lines.extend(causes::lines(self.model, cause, width));
             return lines;
         }
 
-        // The search through all groups may have watched the rebalance for longer.
+        // The search through all groups may have watched a rebalance for longer, and find it stuck before the report does.
         let is_reported_stuck = report.is_some_and(|report| report.stuck.is_some());
         let stuck = if is_reported_stuck { None } else { cluster.stuck_rebalance(self.id) };
         let has_findings = stuck.is_some() || report.is_some_and(|report| !report.findings.is_empty());
         if let Some(stuck) = stuck {
             add(format!("the rebalance is stuck: {}", stuck.describe()), Tone::Bad);
         }
-        match (report.map(|report| report.verdict), &self.track.latest.value.offsets) {
-            (None, Err(gap)) => add(format!("the offsets are unknown: {gap}"), Tone::Warn),
-            (None, Ok(_)) => add("not recorded for this moment".to_owned(), Tone::Dim),
-            (Some(GroupVerdict::Measuring), _) => {
-                add("measuring: a verdict needs the time of a few commits".to_owned(), Tone::Dim);
-            }
-            (Some(_), _) if !has_findings && cluster.group_age(self.id).is_some() => {
-                add("no problems were found at that time".to_owned(), Tone::Dim);
-            }
-            (Some(_), _) if !has_findings && self.has_expectations() && self.has_alarm() => {
-                add("it is further behind than allowed".to_owned(), Tone::Warn)
-            }
-            (Some(_), _) if !has_findings => add("no problems found".to_owned(), Tone::Good),
-            (Some(_), _) => {}
+
+        if let Some((reason, tone)) = self.why_no_verdict() {
+            add(reason, tone);
+        } else if !has_findings {
+            let (verdict, tone) = self.verdict_without_findings();
+            add(verdict.to_owned(), tone);
         }
 
         let findings = report.iter().flat_map(|report| &report.findings);
@@ -279,6 +271,29 @@ impl GroupPage<'_> {
             lines.extend(wrap(theme.dim(format!("the lag in time is a lower bound: {gap}")), width, 2));
         }
         lines
+    }
+
+    /// Returns the reason why the group has no verdict, or `None` if it has one.
+    fn why_no_verdict(&self) -> Option<(String, Tone)> {
+        let Some(report) = self.track.report() else {
+            return Some(match &self.track.latest.value.offsets {
+                Err(gap) => (format!("the offsets are unknown: {gap}"), Tone::Warn),
+                Ok(_) => ("not recorded for this moment".to_owned(), Tone::Dim),
+            });
+        };
+        let is_measuring = report.verdict == GroupVerdict::Measuring;
+        is_measuring.then(|| ("measuring: a verdict needs the time of a few commits".to_owned(), Tone::Dim))
+    }
+
+    fn verdict_without_findings(&self) -> (&'static str, Tone) {
+        let is_outdated = self.model.cluster_state().group_age(self.id).is_some();
+        if is_outdated {
+            ("no problems were found at that time", Tone::Dim)
+        } else if self.has_expectations() && self.has_alarm() {
+            ("it is further behind than allowed", Tone::Warn)
+        } else {
+            ("no problems found", Tone::Good)
+        }
     }
 
     fn has_alarm(&self) -> bool {

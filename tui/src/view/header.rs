@@ -45,6 +45,11 @@ impl Room {
         Some(text)
     }
 
+    /// Returns the texts before the first one that does not fit, and reserves their columns.
+    fn take_while_fitting(&mut self, texts: Vec<String>) -> Vec<String> {
+        texts.into_iter().map_while(|text| self.take([text])).collect()
+    }
+
     /// Replaces a text that has its place by a longer form, if that fits.
     fn lengthen(&mut self, text: &mut Option<String>, longer: String) {
         let Some(text) = text else { return };
@@ -63,63 +68,81 @@ impl Room {
     }
 }
 
-/// Draws the line. Its parts get their room in the order of their importance, and a number is never cut off.
+/// Texts of the line, each in the longest form that fits.
+struct HeaderTexts {
+    name: String,
+    state: String,
+    state_tone: Tone,
+    restrictions: Vec<String>,
+    facts: Vec<String>,
+    alarm: Option<String>,
+    clock: Option<String>,
+}
+
+impl HeaderTexts {
+    /// Gives the texts their room in the order of their importance. A number is never cut off.
+    fn fit(model: &Model, width: u16) -> Self {
+        let alarms = current_alarms(model);
+        let full_name = name(model);
+        let mut room = Room(usize::from(width) - logo(model).len() - 1);
+
+        // The essential parts get room first: the start of the name, the short form of the alarm, and the state.
+        let mut name_width = room.grow(columns_of(&full_name).min(NAME_WIDTH_MIN));
+        let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, alarms, false)));
+        let (state_forms, state_tone) = state(model);
+        let state = room.take(state_forms).unwrap_or_default();
+
+        // Then the rest of the name, the shortest clock, and the restrictions.
+        name_width += room.grow(columns_of(&full_name) - name_width);
+        let clock_forms = clock_texts(model);
+        let mut clock = room.take(clock_forms.last().cloned());
+        let restrictions = room.take_while_fitting(restrictions(model));
+
+        // What remains goes to the long forms and to further facts.
+        room.lengthen(&mut alarm, alarm_text(model, alarms, true));
+        room.lengthen(&mut clock, clock_forms[0].clone());
+        let mut facts = Vec::from_iter(room.take(quorum::short_forms(model)));
+        facts.extend(room.take_while_fitting(sources(model)));
+
+        let name = shorten_middle(&full_name, name_width as u16, model.theme.symbols().cut).into_owned();
+        Self { name, state, state_tone, restrictions, facts, alarm, clock }
+    }
+}
+
+/// Draws the line: the cluster and the state of its data on the left, alarms and the time on the right.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
+    let texts = HeaderTexts::fit(model, area.width);
     let is_past = model.frozen.is_some();
     // Other colours are not readable on the colour of the past.
     let toned = |text: String, tone| if is_past { theme.plain(text) } else { theme.span(text, tone) };
-    let alarms = current_alarms(model);
-    let name = name(model);
 
-    // The essential parts get room first: the start of the name, the short form of the alarm, and the state.
-    let mut room = Room(usize::from(area.width) - logo(model).len() - 1);
-    let mut name_width = room.grow(columns_of(&name).min(NAME_WIDTH_MIN));
-    let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, alarms, false)));
-    let (state_forms, tone) = state(model);
-    let state = room.take(state_forms).unwrap_or_default();
-
-    // Then the rest of the name, the shortest clock, and the restrictions.
-    name_width += room.grow(columns_of(&name) - name_width);
-    let clock_forms = clock_texts(model);
-    let mut clock = room.take(clock_forms.last().cloned());
-    let mut facts: Vec<String> =
-        restrictions(model).into_iter().map_while(|fact| room.take([fact])).collect();
-    let restriction_count = facts.len();
-
-    // What remains goes to the long forms and to further facts.
-    room.lengthen(&mut alarm, alarm_text(model, alarms, true));
-    room.lengthen(&mut clock, clock_forms[0].clone());
-    facts.extend(room.take(quorum::short_forms(model)));
-    facts.extend(sources(model).into_iter().map_while(|fact| room.take([fact])));
-
-    let name = shorten_middle(&name, name_width as u16, theme.symbols().cut);
-    let mut left = match (contexts::badge(model, &format!("{}{name} ", logo(model))), is_past) {
-        (Some(badge), _) => badge.into(),
-        (None, true) => theme.plain(format!("{LOGO} {name}")).into(),
-        (None, false) => {
-            theme.span(LOGO, Part::Title)
-                + theme.plain(" ")
-                + theme.plain(name).patch_style(Style::new().bold())
-        }
-    };
-    left.extend([Span::raw("  "), toned(state, tone)]);
-    for (index, fact) in facts.into_iter().enumerate() {
-        left.push_span(toned(
-            format!("  {fact}"),
-            if index < restriction_count { Tone::Note } else { Tone::Dim },
-        ));
-    }
+    let mut left = logo_and_name(model, texts.name);
+    left.extend([Span::raw("  "), toned(texts.state, texts.state_tone)]);
+    left.extend(texts.restrictions.iter().map(|text| toned(format!("  {text}"), Tone::Note)));
+    left.extend(texts.facts.iter().map(|text| toned(format!("  {text}"), Tone::Dim)));
 
     let mut right = Line::default().right_aligned();
-    right.extend(alarm.map(|text| theme.span(text, badge(alarms))));
-    right.extend(clock.map(|clock| toned(format!(" {clock} "), Tone::Plain)));
+    right.extend(texts.alarm.map(|text| theme.span(text, badge(current_alarms(model)))));
+    right.extend(texts.clock.map(|clock| toned(format!(" {clock} "), Tone::Plain)));
 
     if is_past {
         frame.buffer_mut().set_style(area, theme.part(Part::Past));
     }
     frame.render_widget(left, area);
     frame.render_widget(right, area);
+}
+
+/// Returns the logo and the name of the cluster, in the colour of the context if it has one.
+fn logo_and_name(model: &Model, name: String) -> Line<'static> {
+    let theme = model.theme;
+    if let Some(badge) = contexts::badge(model, &format!("{}{name} ", logo(model))) {
+        badge.into()
+    } else if model.frozen.is_some() {
+        theme.plain(format!("{LOGO} {name}")).into()
+    } else {
+        theme.span(LOGO, Part::Title) + theme.plain(" ") + theme.plain(name).patch_style(Style::new().bold())
+    }
 }
 
 /// Returns the text before the name of the cluster.
@@ -245,38 +268,53 @@ fn name(model: &Model) -> String {
 
 /// Returns the forms of the state of the displayed data, longest first, and its tone.
 fn state(model: &Model) -> (Vec<String>, Tone) {
-    let cluster = model.cluster_state();
     if let Some(frozen) = &model.frozen {
         return (describe_playback(model, frozen), Tone::Plain);
     }
 
+    let cluster = model.cluster_state();
     let age = |since: Time| format::span(cluster.now.since(since));
     let lasting = |since: Time| format!(" for {}", age(since));
-    let (word, detail, tone) = match (cluster.lost_since(), oldest(model)) {
-        (Some(since), _) => ("NO ANSWER", lasting(since), Tone::Bad),
-        _ if cluster.is_quorum_lost() => {
-            ("NO QUORUM", cluster.quorum_lost_since().map(lasting).unwrap_or_default(), Tone::Bad)
-        }
-        (None, None) if cluster.cluster.is_some() => ("loading", String::new(), Tone::Dim),
-        (None, None) if cluster.failures.is_empty() => ("connecting", String::new(), Tone::Dim),
-        (None, None) => ("NO CONNECTION", String::new(), Tone::Bad),
-        (None, Some(oldest)) => {
-            let (word, tone) = if page_age(model).is_none() {
-                ("LIVE", Tone::Good)
-            } else if model.clock.since(model.arrived).as_secs() < ANSWERED_AFTER_S {
-                // Data that is as old as the last visit of the page is being requested.
-                ("LOADING", Tone::Note)
-            } else {
-                ("STALE", Tone::Warn)
-            };
-            // On a narrow screen, the controller is more important than the age of current data.
-            let has_age = tone != Tone::Good || model.size.0 >= AGE_WIDTH_MIN;
-            (word, if has_age { format!(" age {}", age(oldest)) } else { String::new() }, tone)
-        }
+    let (word, detail, tone) = if let Some(since) = cluster.lost_since() {
+        ("NO ANSWER", lasting(since), Tone::Bad)
+    } else if cluster.is_quorum_lost() {
+        ("NO QUORUM", cluster.quorum_lost_since().map(lasting).unwrap_or_default(), Tone::Bad)
+    } else if let Some(as_of) = oldest_data_time(model) {
+        let (word, tone) = freshness(model);
+        // On a narrow screen, the controller is more important than the age of current data.
+        let shows_age = tone != Tone::Good || model.size.0 >= AGE_WIDTH_MIN;
+        (word, if shows_age { format!(" age {}", age(as_of)) } else { String::new() }, tone)
+    } else {
+        let (word, tone) = state_without_data(cluster);
+        (word, String::new(), tone)
     };
 
     let bullet = model.theme.symbols().bullet;
     (vec![format!("{bullet} {word}{detail}"), format!("{word}{detail}"), word.to_owned()], tone)
+}
+
+/// Returns the state of a page that has data.
+fn freshness(model: &Model) -> (&'static str, Tone) {
+    let is_outdated = page_age(model).is_some();
+    let is_newly_opened = model.clock.since(model.arrived).as_secs() < ANSWERED_AFTER_S;
+    match (is_outdated, is_newly_opened) {
+        (false, _) => ("LIVE", Tone::Good),
+        // Data that is as old as the last visit of the page is being requested.
+        (true, true) => ("LOADING", Tone::Note),
+        (true, false) => ("STALE", Tone::Warn),
+    }
+}
+
+/// Returns the state of a page whose data has not arrived.
+fn state_without_data(cluster: &ClusterState) -> (&'static str, Tone) {
+    let has_connected = cluster.cluster.is_some();
+    if has_connected {
+        ("loading", Tone::Dim)
+    } else if cluster.failures.is_empty() {
+        ("connecting", Tone::Dim)
+    } else {
+        ("NO CONNECTION", Tone::Bad)
+    }
 }
 
 /// Formats the displayed moment as `PAUSED at 12:04:22 (-2m 09s), 37 newer events`, or the remaining time of a
@@ -311,43 +349,52 @@ pub fn page_age(model: &Model) -> Option<Duration> {
     }
     let is_polled_rarely = matches!(model.screen(), Screen::Groups | Screen::Transactions | Screen::Acls)
         || matches!(model.page(), Page::Detail(Entity::Group(_)));
-    cluster.outdated(oldest(model)?, if is_polled_rarely { DETAILS_CURRENT } else { OFFSETS_CURRENT })
+    cluster
+        .outdated(oldest_data_time(model)?, if is_polled_rarely { DETAILS_CURRENT } else { OFFSETS_CURRENT })
 }
 
 /// Returns the time of the oldest displayed data.
-fn oldest(model: &Model) -> Option<Time> {
+fn oldest_data_time(model: &Model) -> Option<Time> {
     let state = model.cluster_state();
-    let cluster = state.cluster.as_ref().map(|seen| seen.as_of);
+    let brokers_at = state.cluster.as_ref().map(|seen| seen.as_of);
     // A quorum that is absent or hidden from the user is asked rarely, and has no data that could age.
-    let quorum = state.quorum.as_ref().filter(|seen| seen.value.is_ok()).map(|seen| seen.as_of);
-    // While the metadata log is followed, its data remains valid until the next record.
+    let quorum_at = state.quorum.as_ref().filter(|seen| seen.value.is_ok()).map(|seen| seen.as_of);
+    // Topics from the metadata log remain valid until its next record, so they are as current as the quorum.
     let follows_log = state.follows_log();
-    let topics = if follows_log { quorum.or(cluster) } else { state.topics_as_of };
+    let topics_at = if follows_log { quorum_at.or(brokers_at) } else { state.topics_as_of };
+    let topic_at = |name: &str| state.topic(name).map(|topic| topic.as_of);
 
-    match (model.page(), model.screen()) {
-        (Page::Detail(Entity::Partition(_) | Entity::Topic(_)), _) if follows_log => topics,
-        (Page::List { .. }, Screen::Topics | Screen::Partitions) if follows_log => topics,
-        (Page::Detail(Entity::Topic(name)), _) => state.topic(name).map(|topic| topic.as_of).or(topics),
-        (Page::Detail(Entity::Partition(partition)), _) => {
-            state.topic(&partition.topic).map(|topic| topic.as_of)
-        }
-        // Records are read only once and show their own time.
-        (Page::Detail(Entity::Records(_) | Entity::Record(..)), _) => quorum.max(cluster),
-        (Page::Detail(Entity::Group(id)), _) => state.group_details.get(id).map(|track| track.latest.as_of),
-        (_, Screen::Pulse) => [cluster, quorum, topics].into_iter().flatten().min(),
-        (_, Screen::Quorum) => quorum.or(cluster),
-        (_, Screen::Brokers) => [cluster, topics].into_iter().flatten().min(),
-        (_, Screen::Topics | Screen::Partitions) => {
-            let shown = model.list().rows.iter().skip(model.list().top).take(usize::from(model.size.1));
-            // The sort key of the topic column is the index of the topic.
-            let topic_index = model.screen().table().column("topic").and_then(|column| column.order);
-            let times = shown.filter_map(|row| Some(state.topics.get(topic_index?(*row) as usize)?.as_of));
-            times.min().or(topics)
-        }
-        (_, Screen::Transactions) => state.unrecorded.transactions.as_ref().map(|(as_of, _)| *as_of),
-        (_, Screen::Acls) => state.unrecorded.acls.as_ref().map(|(as_of, _)| *as_of),
-        (_, Screen::Lab) => state.lab.as_of,
-        (_, Screen::Groups) => state.groups.as_ref().map(|seen| seen.as_of),
-        (_, Screen::Events) => quorum.or(topics).or(cluster),
+    match model.page() {
+        Page::Detail(Entity::Topic(_) | Entity::Partition(_)) if follows_log => topics_at,
+        Page::Detail(Entity::Topic(name)) => topic_at(name).or(topics_at),
+        Page::Detail(Entity::Partition(partition)) => topic_at(&partition.topic),
+        // Records are read only once and show their own time, so the latest poll of the cluster counts.
+        Page::Detail(Entity::Records(_) | Entity::Record(..)) => quorum_at.max(brokers_at),
+        Page::Detail(Entity::Group(id)) => state.group_details.get(id).map(|track| track.latest.as_of),
+        // Lists and all other details show the data of their screen.
+        page => match model.screen() {
+            Screen::Pulse => [brokers_at, quorum_at, topics_at].into_iter().flatten().min(),
+            Screen::Quorum => quorum_at.or(brokers_at),
+            Screen::Brokers => [brokers_at, topics_at].into_iter().flatten().min(),
+            Screen::Topics | Screen::Partitions if follows_log && matches!(page, Page::List { .. }) => {
+                topics_at
+            }
+            Screen::Topics | Screen::Partitions => oldest_visible_topic_time(model).or(topics_at),
+            Screen::Transactions => state.unrecorded.transactions.as_ref().map(|(as_of, _)| *as_of),
+            Screen::Acls => state.unrecorded.acls.as_ref().map(|(as_of, _)| *as_of),
+            Screen::Lab => state.lab.as_of,
+            Screen::Groups => state.groups.as_ref().map(|seen| seen.as_of),
+            Screen::Events => quorum_at.or(topics_at).or(brokers_at),
+        },
     }
+}
+
+/// Returns the time of the oldest topic among the visible rows of topics or partitions.
+fn oldest_visible_topic_time(model: &Model) -> Option<Time> {
+    // The sort key of the topic column is the index of the topic.
+    let topic_index = model.screen().table().column("topic")?.order?;
+    let list = model.list();
+    let visible_rows = list.rows.iter().skip(list.top).take(usize::from(model.size.1));
+    let topics = visible_rows.filter_map(|row| model.cluster_state().topics.get(topic_index(*row) as usize));
+    topics.map(|topic| topic.as_of).min()
 }

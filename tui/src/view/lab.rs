@@ -79,11 +79,13 @@ fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
     let report = &model.cluster_state().lab.probe;
     let is_past = model.frozen.is_some();
-    let title = match (model.has_probe, report) {
-        (_, None) if is_past => "Probe",
-        (false, Some(_)) if !is_past => "Probe: stopped (L starts another)",
-        (false, None) => "Probe",
-        _ => "Probe: 100 records a second, acks=all, read back",
+    let is_or_was_running = if is_past { report.is_some() } else { model.has_probe };
+    let title = if is_or_was_running {
+        "Probe: 100 records a second, acks=all, read back"
+    } else if report.is_some() {
+        "Probe: stopped (L starts another)"
+    } else {
+        "Probe"
     };
     let inner = Pane::new(theme, title).draw(frame, area);
 

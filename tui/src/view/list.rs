@@ -73,45 +73,57 @@ pub fn sort_arrow(model: &Model, column: &Column) -> Option<&'static str> {
 
 /// Draws the list of the page in a pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
-    let theme = model.theme;
     let list = model.list();
-    let table = model.screen().table();
     let inner = layout::below(area.inner(PANE_MARGIN), layout::list_head_rows(model));
+    // The first row has the headings.
     let height = usize::from(inner.height.saturating_sub(1));
-
-    // The text of an event says its kind as well, and needs the room on a narrow screen.
-    let is_narrow = model.screen() == Screen::Events && model.size.0 < layout::TWO_PANES;
-    let is_left_out = |column: &Column| list.hidden.contains(column.id) || is_narrow && column.id == "kind";
-    let wanted: Vec<&Column> = table.columns.iter().filter(|column| !is_left_out(column)).collect();
-    let wanted_headings: Vec<Heading> = wanted
-        .iter()
-        .map(|column| heading(column, sort_arrow(model, column)).min_width(column.width))
-        .collect();
-    let fitting = fitting_columns(&wanted_headings, inner.width);
+    let top = list.top.min(list.rows.len().saturating_sub(1));
 
     // Marks have a column of their own as soon as there is one.
     let has_marks = !list.marks.is_empty();
-    let mark_heading = has_marks.then(|| Heading::left(" "));
-    let headings =
-        mark_heading.into_iter().chain(fitting.iter().map(|index| wanted_headings[*index].clone())).collect();
+    let (columns, mut headings) = visible_columns(model, inner.width);
+    if has_marks {
+        headings.insert(0, Heading::left(" "));
+    }
     let cells = |row: &RowId| {
-        let mark = has_marks.then(|| {
-            let entity = (table.entity)(model.cluster_state(), *row);
-            let is_marked = entity.is_some_and(|entity| list.marks.contains(&entity));
-            theme.span(if is_marked { theme.symbols().bullet } else { "" }, Part::Key)
-        });
-        mark.into_iter().chain(fitting.iter().map(|index| cell(model, wanted[*index], *row))).collect()
+        let mark = has_marks.then(|| mark_cell(model, *row));
+        mark.into_iter().chain(columns.iter().map(|column| cell(model, column, *row))).collect()
     };
+    let rows = list.rows.iter().skip(top).take(height).map(cells).collect();
 
-    let top = list.top.min(list.rows.len().saturating_sub(1));
-    let is_selected = model.subject() == list.cursor.as_ref();
-    let is_focused = is_selected && !model.in_detail && model.overlay.is_none();
-    let rows = DataTable::new(theme, headings, list.rows.iter().skip(top).take(height).map(cells).collect())
+    // On the overview, a broker or group may be selected instead of a row of the list.
+    let has_selection = model.subject() == list.cursor.as_ref();
+    let is_focused = has_selection && !model.in_detail && model.overlay.is_none();
+    let table = DataTable::new(model.theme, headings, rows)
         .scrolled(top, list.rows.len())
-        .selected(is_selected.then_some(list.position))
+        .selected(has_selection.then_some(list.position))
         .focused(is_focused);
     pane.remark(internal_topics(model)).hint(list.out_of_sight(height)).focused(is_focused).draw(frame, area);
-    rows.draw(frame, inner);
+    table.draw(frame, inner);
+}
+
+/// Returns the columns that are not hidden and fit into the width, and their headings.
+fn visible_columns(model: &Model, width: u16) -> (Vec<&'static Column>, Vec<Heading>) {
+    // The text of an event says its kind as well, and needs the room on a narrow screen.
+    let omits_kind = model.screen() == Screen::Events && model.size.0 < layout::TWO_PANES;
+    let is_left_out =
+        |column: &Column| model.list().hidden.contains(column.id) || (omits_kind && column.id == "kind");
+    let columns: Vec<&Column> =
+        model.screen().table().columns.iter().filter(|column| !is_left_out(column)).collect();
+    let headings: Vec<Heading> = columns
+        .iter()
+        .map(|column| heading(column, sort_arrow(model, column)).min_width(column.width))
+        .collect();
+
+    let fitting = fitting_columns(&headings, width);
+    fitting.into_iter().map(|index| (columns[index], headings[index].clone())).unzip()
+}
+
+/// Returns a bullet for a marked row, and an empty cell for others.
+fn mark_cell(model: &Model, row: RowId) -> Span<'static> {
+    let entity = (model.screen().table().entity)(model.cluster_state(), row);
+    let is_marked = entity.is_some_and(|entity| model.list().marks.contains(&entity));
+    model.theme.span(if is_marked { model.theme.symbols().bullet } else { "" }, Part::Key)
 }
 
 /// Returns the line that stands for the folded internal topics, with their worst state.

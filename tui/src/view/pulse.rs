@@ -89,27 +89,54 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         return paragraph(frame, theme, inner, lines, 0);
     }
 
-    let alarms = cluster.causes();
     let counts = counts(cluster);
-    let room = usize::from(inner.height);
-
-    // With enough room, all counts are listed beside all alarms.
-    if inner.width >= 2 * COUNTS_WIDTH - 4 && room >= counts.len() {
-        let [left, right] =
-            Layout::horizontal([Constraint::Length(COUNTS_WIDTH), Constraint::Fill(1)]).areas(inner);
-        let (mut lines, left_out) = alarm_lines(theme, alarms, right.width, room);
-        if alarms.is_empty() {
-            lines.push(causes::verdict(model));
-        }
-
-        pane.hint(more_alarms(alarms, left_out)).draw(frame, area);
-        let mut rows: Vec<Line<'static>> = count_rows(theme, &counts);
-        if rows.len() < room {
-            rows.push(health_bar(model, COUNTS_WIDTH - 4));
-        }
-        paragraph(frame, theme, left, rows, 0);
-        return paragraph(frame, theme, right, lines, 0);
+    let fit_side_by_side = inner.width >= 2 * COUNTS_WIDTH - 4 && usize::from(inner.height) >= counts.len();
+    if fit_side_by_side {
+        draw_counts_beside_alarms(frame, model, pane, area, &counts);
+    } else {
+        draw_counts_below_alarms(frame, model, pane, area, counts);
     }
+}
+
+fn draw_counts_beside_alarms(
+    frame: &mut Frame<'_>,
+    model: &Model,
+    pane: Pane,
+    area: Rect,
+    counts: &[PartitionCount],
+) {
+    let theme = model.theme;
+    let alarms = model.cluster_state().causes();
+    let inner = area.inner(PANE_MARGIN);
+    let room = usize::from(inner.height);
+    let [left, right] =
+        Layout::horizontal([Constraint::Length(COUNTS_WIDTH), Constraint::Fill(1)]).areas(inner);
+
+    let mut left_lines = count_rows(theme, counts);
+    if left_lines.len() < room {
+        left_lines.push(health_bar(model, COUNTS_WIDTH - 4));
+    }
+    let (mut right_lines, left_out) = alarm_lines(theme, alarms, right.width, room);
+    if alarms.is_empty() {
+        right_lines.push(causes::verdict(model));
+    }
+
+    pane.hint(more_alarms(alarms, left_out)).draw(frame, area);
+    paragraph(frame, theme, left, left_lines, 0);
+    paragraph(frame, theme, right, right_lines, 0);
+}
+
+fn draw_counts_below_alarms(
+    frame: &mut Frame<'_>,
+    model: &Model,
+    pane: Pane,
+    area: Rect,
+    counts: Vec<PartitionCount>,
+) {
+    let theme = model.theme;
+    let alarms = model.cluster_state().causes();
+    let inner = area.inner(PANE_MARGIN);
+    let room = usize::from(inner.height);
 
     let mut lines = Vec::new();
     if alarms.is_empty() {

@@ -106,35 +106,17 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
     let mut text = summary(browser, found);
 
     if browser.is_running() && !found.pending.is_empty() {
-        let ratio = found.offsets_read as f64 / found.offsets_total.max(1) as f64;
-        let label = match found.pending[..] {
-            _ if found.waits_for_schema => "waiting for the schema registry".to_owned(),
-            // The offsets of a partition that has not answered yet are not in the total.
-            [id] if found.offsets_read == found.offsets_total => format!("waiting for partition {id}"),
-            _ if found.offsets_read == found.offsets_total => {
-                format!("waiting for {} partitions", found.pending.len())
-            }
-            _ => format!("{:.0}% of {}", (ratio * 100.0).floor(), format::count(found.offsets_total)),
-        };
-
         let stop = if browser.request.query.is_some() { ", esc stops" } else { "" };
         let line = theme.line(format!("{text}{stop}"), Tone::Plain);
         let widths = [Constraint::Length(line.width() as u16), Constraint::Fill(1)];
         let [left, right] = Layout::horizontal(widths).spacing(2).areas(area);
         frame.render_widget(line, left);
-        return progress(frame, theme, right, ratio, &label);
+
+        let ratio = found.offsets_read as f64 / found.offsets_total.max(1) as f64;
+        return progress(frame, theme, right, ratio, &progress_label(found, ratio));
     }
 
-    let is_partial = !found.problems.is_empty();
-    let (verdict, tone) = match &browser.latest.state {
-        SearchState::Failed(reason) => (format!("failed: {reason}"), Tone::Bad),
-        SearchState::Stopped if !found.pending.is_empty() => ("stopped early".to_owned(), Tone::Warn),
-        _ if is_partial => ("incomplete".to_owned(), Tone::Warn),
-        _ if found.has_older || found.has_newer || browser.is_following() => (String::new(), Tone::Dim),
-        _ if browser.request.query.is_some() => ("all records searched".to_owned(), Tone::Good),
-        _ => ("all listed".to_owned(), Tone::Dim),
-    };
-
+    let (verdict, tone) = completeness(browser, found);
     if !verdict.is_empty() {
         text.push_str(", ");
     }
@@ -145,6 +127,41 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
         }
     }
     frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
+}
+
+/// Returns the label of the progress bar: the share of offsets that were read, or the reason for waiting.
+fn progress_label(found: &SearchProgress, ratio: f64) -> String {
+    if found.waits_for_schema {
+        return "waiting for the schema registry".to_owned();
+    }
+    if found.offsets_read != found.offsets_total {
+        return format!("{:.0}% of {}", (ratio * 100.0).floor(), format::count(found.offsets_total));
+    }
+
+    // The offsets of a partition that has not answered yet are not in the total.
+    match found.pending[..] {
+        [id] => format!("waiting for partition {id}"),
+        _ => format!("waiting for {} partitions", found.pending.len()),
+    }
+}
+
+/// Describes whether a search has covered all records. The text is empty if there are further pages or records to follow.
+fn completeness(browser: &RecordBrowser, found: &SearchProgress) -> (String, Tone) {
+    match &browser.latest.state {
+        SearchState::Failed(reason) => return (format!("failed: {reason}"), Tone::Bad),
+        SearchState::Stopped if !found.pending.is_empty() => return ("stopped early".to_owned(), Tone::Warn),
+        _ => {}
+    }
+
+    if !found.problems.is_empty() {
+        ("incomplete".to_owned(), Tone::Warn)
+    } else if found.has_older || found.has_newer || browser.is_following() {
+        (String::new(), Tone::Dim)
+    } else if browser.request.query.is_some() {
+        ("all records searched".to_owned(), Tone::Good)
+    } else {
+        ("all listed".to_owned(), Tone::Dim)
+    }
 }
 
 fn summary(browser: &RecordBrowser, found: &SearchProgress) -> String {

@@ -31,42 +31,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 /// Formats the path as `Topics > orders > 7`. If there is little room, long names are shortened.
 fn path(model: &Model, room: usize) -> String {
     let symbols = model.theme.symbols();
-    // A name is not repeated if the page before the last one already shows it.
     let second_to_last = model.path.iter().rev().nth(1);
-    let mut words: Vec<String> = Vec::new();
-    for page in &model.path {
-        let word = match page {
-            Page::List { screen, scope: None } => screen.name().to_owned(),
-            Page::List { screen, scope: Some(scope) } => {
-                let owner = match scope {
-                    Scope::Topic(name) => name.to_string(),
-                    Scope::Broker(id) => format!("broker {id}"),
-                    Scope::Partition(topic_partition) => topic_partition.to_string(),
-                };
-                if *screen == Screen::Partitions { owner } else { format!("{} of {owner}", screen.name()) }
-            }
-            Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
-            Page::Detail(Entity::Voter(id)) => format!("node {id}"),
-            Page::Detail(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
-            Page::Detail(Entity::Partition(topic_partition)) => match second_to_last {
-                Some(Page::List { scope: Some(Scope::Topic(_)), .. }) => {
-                    topic_partition.partition.to_string()
-                }
-                _ => topic_partition.to_string(),
-            },
-            Page::Detail(Entity::Transaction(key)) => key.to_string(),
-            Page::Detail(Entity::Acl(acl)) => acl.to_string(),
-            Page::Detail(Entity::Event(number)) => format!("event {number}"),
-            Page::Detail(Entity::Record(_, offset)) => format!("offset {offset}"),
-            Page::Detail(Entity::Records(source)) => match second_to_last {
-                Some(Page::Detail(Entity::Partition(_))) if source.partition.is_some() => {
-                    "records".to_owned()
-                }
-                _ => format!("records of {source}"),
-            },
-        };
-        words.push(word);
-    }
+    let mut words: Vec<String> = model.path.iter().map(|page| page_name(page, second_to_last)).collect();
 
     let separators_width = " > ".len() * (words.len() - 1);
     let words_width: usize = words.iter().map(|word| columns_of(word)).sum();
@@ -76,4 +42,34 @@ fn path(model: &Model, room: usize) -> String {
         words.iter_mut().for_each(|word| *word = shorten_middle(word, max_width, symbols.cut).into_owned());
     }
     words.join(&format!(" {} ", symbols.step))
+}
+
+/// Returns the name of a page in the path. It leaves out a topic or partition that the second to last page already names.
+fn page_name(page: &Page, second_to_last: Option<&Page>) -> String {
+    match page {
+        Page::List { screen, scope: None } => screen.name().to_owned(),
+        Page::List { screen, scope: Some(scope) } => {
+            let owner = match scope {
+                Scope::Topic(name) => name.to_string(),
+                Scope::Broker(id) => format!("broker {id}"),
+                Scope::Partition(topic_partition) => topic_partition.to_string(),
+            };
+            if *screen == Screen::Partitions { owner } else { format!("{} of {owner}", screen.name()) }
+        }
+        Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
+        Page::Detail(Entity::Voter(id)) => format!("node {id}"),
+        Page::Detail(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
+        Page::Detail(Entity::Partition(topic_partition)) => match second_to_last {
+            Some(Page::List { scope: Some(Scope::Topic(_)), .. }) => topic_partition.partition.to_string(),
+            _ => topic_partition.to_string(),
+        },
+        Page::Detail(Entity::Transaction(key)) => key.to_string(),
+        Page::Detail(Entity::Acl(acl)) => acl.to_string(),
+        Page::Detail(Entity::Event(number)) => format!("event {number}"),
+        Page::Detail(Entity::Record(_, offset)) => format!("offset {offset}"),
+        Page::Detail(Entity::Records(source)) => match second_to_last {
+            Some(Page::Detail(Entity::Partition(_))) if source.partition.is_some() => "records".to_owned(),
+            _ => format!("records of {source}"),
+        },
+    }
 }

@@ -49,7 +49,6 @@ const READERS_CURRENT: Duration = Duration::from_secs(90);
 pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     let theme = model.theme;
     let cluster = model.cluster_state();
-    let is_page = matches!(model.page(), Page::Detail(_));
     let head = Pane::new(theme, shorten_middle(name, area.width.saturating_sub(6), theme.symbols().cut));
     let Some(topic) = cluster.topic(name) else {
         let inner = head.draw(frame, area);
@@ -71,27 +70,44 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     let inner = head.draw(frame, top);
     paragraph(frame, theme, inner, facts, 0);
 
-    let halves = Layout::horizontal([Constraint::Fill(1); 2]);
-    let [left, right] = halves.areas(middle);
+    let [left, right] = halves(middle);
     rate_pane(frame, model, name, WriteUnit::Records, left);
     rate_pane(frame, model, name, WriteUnit::Bytes, right);
 
+    draw_scrolling_band(frame, model, topic, bottom);
+}
+
+fn halves(area: Rect) -> [Rect; 2] {
+    Layout::horizontal([Constraint::Fill(1); 2]).areas(area)
+}
+
+/// Draws the groups that read a topic, its configs, its partitions and its events. A wide page has the configs in a pane
+/// of their own, and a narrow page leaves out the partitions. Inherited configs are left out beside a list.
+fn draw_scrolling_band(frame: &mut Frame<'_>, model: &Model, topic: &TopicEntry, area: Rect) {
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let name = &topic.columns.name;
+    let is_page = matches!(model.page(), Page::Detail(_));
     let has_focus = (is_page || model.in_detail) && model.overlay.is_none();
     let keys = if model.settings.is_read_only { "" } else { "= edit a config, a add partitions" };
-    let is_wide = is_page && area.width >= TWO_COLUMNS;
-    let [left, right] = if is_wide { halves.areas(bottom) } else { [bottom, Rect::ZERO] };
-    let width = left.inner(PANE_MARGIN).width;
+
+    let has_config_pane = is_page && area.width >= TWO_COLUMNS;
+    let [main_area, config_area] = if has_config_pane { halves(area) } else { [area, Rect::ZERO] };
+    let width = main_area.inner(PANE_MARGIN).width;
+    let with_inherited = is_page;
 
     let mut lines = readers(model, name, width);
-    if is_wide {
-        let inner =
-            Pane::new(theme, "Configs set on this topic").hint(keys).focused(has_focus).draw(frame, right);
-        paragraph(frame, theme, inner, configs(model, name, inner.width, true), model.detail_top);
+    if has_config_pane {
+        let pane = Pane::new(theme, "Configs set on this topic").hint(keys).focused(has_focus);
+        let inner = pane.draw(frame, config_area);
+        paragraph(frame, theme, inner, configs(model, name, inner.width, with_inherited), model.detail_top);
     } else {
         lines.push(section(theme, "Configs set on this topic", width));
-        lines.extend(configs(model, name, width, is_page));
+        lines.extend(configs(model, name, width, with_inherited));
     }
-    if is_wide || !is_page {
+
+    let is_narrow_page = is_page && !has_config_pane;
+    if !is_narrow_page {
         lines.push(section(theme, "Partitions", width));
         lines.extend(partition_table(model, topic, width));
     }
@@ -101,7 +117,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     let polled = cluster.unrecorded.readers.as_ref();
     let readers_age = polled.map(|(as_of, _)| age_after(theme, cluster.now, *as_of, READERS_CURRENT));
     let pane = Pane::new(theme, "Groups that read it").note(readers_age.unwrap_or_default());
-    let inner = pane.hint(if is_wide { "" } else { keys }).focused(has_focus).draw(frame, left);
+    let inner = pane.hint(if has_config_pane { "" } else { keys }).focused(has_focus).draw(frame, main_area);
     paragraph(frame, theme, inner, lines, model.detail_top);
 }
 
@@ -232,12 +248,54 @@ fn group_row(model: &Model, topic: &str, id: &str) -> Vec<Span<'static>> {
     ]
 }
 
+/// Configs of a topic, divided by their source.
+struct ConfigsBySource {
+    on_topic: Vec<EffectiveConfig>,
+    /// `None` if only the configs that are set on the topic are known.
+    inherited: Option<Vec<EffectiveConfig>>,
+    /// Age of the configs, if they are outdated.
+    outdated_age: Option<Duration>,
+}
+
+/// Returns the configs of a topic or the reason why they are unknown, or `None` if they were not requested yet.
+fn configs_by_source<'a>(
+    model: &'a Model,
+    topic: &str,
+) -> Option<Result<ConfigsBySource, &'a UnknownReason>> {
+    let cluster = model.cluster_state();
+    if let Some((as_of, polled)) = cluster.unrecorded.configs_of(topic) {
+        let all = match polled {
+            Ok(all) => all,
+            Err(reason) => return Some(Err(reason)),
+        };
+        let (on_topic, inherited) =
+            all.iter().cloned().partition(|config| config.source == ConfigSource::Topic);
+        let age = cluster.now.since(as_of);
+        let outdated_age = (age >= CONFIGS_CURRENT).then_some(age);
+        return Some(Ok(ConfigsBySource { on_topic, inherited: Some(inherited), outdated_age }));
+    }
+
+    // Recordings contain only the configs that are set. If reading them failed, `min_isr` has the reason.
+    let recorded = &cluster.configs.get(topic)?.value;
+    if recorded.overrides.is_empty()
+        && let Err(reason) = &recorded.min_isr
+    {
+        return Some(Err(reason));
+    }
+    let config = |(name, value)| EffectiveConfig { name, value, source: ConfigSource::Topic };
+    let on_topic = recorded.overrides.iter().cloned().map(config).collect();
+    Some(Ok(ConfigsBySource { on_topic, inherited: None, outdated_age: cluster.config_age(topic) }))
+}
+
 /// Returns the configs that are set on a topic, and optionally the inherited ones.
 fn configs(model: &Model, topic: &str, width: u16, with_inherited: bool) -> Vec<Line<'static>> {
     let theme = model.theme;
-    let cluster = model.cluster_state();
-    let unknown = |reason: &UnknownReason| wrap(theme.span(reason.to_string(), Tone::Warn), width, 0);
-    let table = |configs: Vec<EffectiveConfig>| {
+    let configs = match configs_by_source(model, topic) {
+        Some(Ok(configs)) => configs,
+        Some(Err(reason)) => return wrap(theme.span(reason.to_string(), Tone::Warn), width, 0),
+        None => return vec![theme.line(absent(model), Tone::Dim)],
+    };
+    let table = |configs: &[EffectiveConfig]| {
         if configs.is_empty() {
             vec![theme.line("none", Tone::Dim)]
         } else {
@@ -245,31 +303,18 @@ fn configs(model: &Model, topic: &str, width: u16, with_inherited: bool) -> Vec<
         }
     };
 
-    let (mut lines, inherited) = match (cluster.unrecorded.configs_of(topic), cluster.configs.get(topic)) {
-        (Some((_, Err(reason))), _) => return unknown(reason),
-        (Some((as_of, Ok(all))), _) => {
-            let (own, inherited): (Vec<_>, Vec<_>) =
-                all.iter().cloned().partition(|config| config.source == ConfigSource::Topic);
-            let age =
-                Some(age_after(theme, cluster.now, as_of, CONFIGS_CURRENT)).filter(|age| age.width() > 0);
-            (age.map(Line::from).into_iter().chain(table(own)).collect(), Some(inherited))
-        }
-        // Recordings contain only the configs that are set. If reading them failed, `min_isr` has the reason.
-        (None, Some(seen)) => match &seen.value.min_isr {
-            Err(reason) if seen.value.overrides.is_empty() => return unknown(reason),
-            _ => {
-                let own = seen.value.overrides.iter().cloned();
-                let config = |(name, value)| EffectiveConfig { name, value, source: ConfigSource::Topic };
-                let age = cluster.config_age(topic).map(|age| Line::from(outdated(theme, Some(age))));
-                (age.into_iter().chain(table(own.map(config).collect())).collect::<Vec<_>>(), None)
-            }
-        },
-        (None, None) => return vec![theme.line(absent(model), Tone::Dim)],
-    };
+    let mut lines = Vec::new();
+    if configs.outdated_age.is_some() {
+        lines.push(Line::from(outdated(theme, configs.outdated_age)));
+    }
+    lines.extend(table(&configs.on_topic));
 
     if with_inherited {
         lines.push(section(theme, "Inherited configs", width));
-        lines.extend(inherited.map_or_else(|| vec![theme.line(absent(model), Tone::Dim)], table));
+        match &configs.inherited {
+            Some(inherited) => lines.extend(table(inherited)),
+            None => lines.push(theme.line(absent(model), Tone::Dim)),
+        }
     }
     lines
 }

@@ -10,6 +10,13 @@ use crate::layout::{PANE_MARGIN, below};
 use crate::theme::{Part, Theme};
 use crate::view::text::{fit, tail};
 
+/// Width of the two corners of a border.
+const CORNERS_WIDTH: u16 = 2;
+/// Width of the rules and blanks around a label.
+const LABEL_PADDING: u16 = 4;
+/// Width of the start of the title, which a note never displaces.
+const TITLE_WIDTH_MIN: usize = 6;
+
 /// Border with a title.
 #[derive(Clone, Debug)]
 pub struct Pane {
@@ -87,23 +94,25 @@ impl Pane {
         };
 
         let mut block = Block::bordered().border_set(symbols.border).border_style(border);
-        // The two corners take 2 columns, and the rules and blanks around a label take 4.
-        let mut room = area.width.saturating_sub(6);
+        let mut room = area.width.saturating_sub(CORNERS_WIDTH + LABEL_PADDING);
+        let fits_beside = |other_width: usize, text: &str, room: u16| {
+            other_width + text.len() + usize::from(LABEL_PADDING) <= usize::from(room)
+        };
+
         let remark_width = self.remark.width();
         if remark_width > 0 {
             block = block.title_bottom(label(self.remark, room));
         }
-        let has_room = remark_width == 0 || remark_width + self.hint.len() + 4 <= usize::from(room);
-        if !self.hint.is_empty() && has_room {
+        if !self.hint.is_empty() && (remark_width == 0 || fits_beside(remark_width, &self.hint, room)) {
             block = block.title_bottom(label(theme.dim(self.hint).into(), room).right_aligned());
         }
 
         if self.note.width() > 0 {
-            // The note leaves room for the first 6 columns of the title.
-            let note = label(self.note, room.saturating_sub(self.title.width().min(6) as u16 + 4));
+            let reserved_for_title = self.title.width().min(TITLE_WIDTH_MIN) as u16 + LABEL_PADDING;
+            let note = label(self.note, room.saturating_sub(reserved_for_title));
             room = room.saturating_sub(note.width() as u16);
             block = block.title_top(note.right_aligned());
-        } else if !self.tip.is_empty() && self.title.width() + self.tip.len() + 4 <= usize::from(room) {
+        } else if !self.tip.is_empty() && fits_beside(self.title.width(), self.tip, room) {
             block = block.title_top(label(theme.dim(self.tip).into(), room).right_aligned());
         }
 

@@ -215,48 +215,64 @@ impl DataTable {
 
     /// Returns the columns that fit, with their widths.
     fn widths(&self, room: u16) -> Widths {
-        let headings = &self.headings;
-        let content_width = |index: usize| {
-            let cells = self.rows.iter().filter_map(|row| row.get(index));
-            cells.map(|cell| columns_of(&cell.content)).max().unwrap_or(0).min(1_000) as u16
-        };
         let wanted = |(index, heading): (usize, &Heading)| {
             let max_width = if heading.has_names || heading.has_states { room / 2 } else { WIDEST };
-            (index, content_width(index).min(max_width).max(heading.min_width))
+            (index, self.content_width(index).min(max_width).max(heading.min_width))
         };
-        let mut columns: Widths = headings.iter().enumerate().map(wanted).collect();
+        let mut columns: Widths = self.headings.iter().enumerate().map(wanted).collect();
 
-        // Drop the less important columns. If that is not enough, narrow the states to their current value.
-        drop_ranked(headings, &mut columns, room);
+        drop_ranked(&self.headings, &mut columns, room);
         if total_width(&columns) > room {
-            for (index, width) in columns.iter_mut().filter(|(index, _)| headings[*index].has_states) {
+            self.narrow_states(&mut columns);
+        }
+        self.shorten_texts(&mut columns, room);
+        self.distribute_spare_room(&mut columns, room);
+        columns
+    }
+
+    /// Returns the width of the widest cell of a column.
+    fn content_width(&self, index: usize) -> u16 {
+        let cells = self.rows.iter().filter_map(|row| row.get(index));
+        cells.map(|cell| columns_of(&cell.content)).max().unwrap_or(0).min(1_000) as u16
+    }
+
+    /// Narrows the columns of states to the width that they need without their earlier values.
+    fn narrow_states(&self, columns: &mut Widths) {
+        for (index, width) in columns {
+            let heading = &self.headings[*index];
+            if heading.has_states {
                 let cells = self.rows.iter().filter_map(|row| row.get(*index));
-                let current =
-                    cells.map(|cell| columns_of(without_earlier_value(self.theme, &cell.content))).max();
-                *width = (current.unwrap_or(0) as u16).max(headings[*index].min_width).min(*width);
+                let widths = cells.map(|cell| columns_of(without_earlier_value(self.theme, &cell.content)));
+                let needed = widths.max().unwrap_or(0) as u16;
+                *width = needed.max(heading.min_width).min(*width);
             }
         }
+    }
 
-        // Take what is missing from the widest text, and from states last. Numbers are dropped rather than shortened.
-        while total_width(&columns) > room {
-            let texts = columns.iter_mut().filter(|(index, _)| !headings[*index].is_right);
-            let wide = texts.filter(|(_, width)| *width > NARROWEST);
-            match wide.max_by_key(|(index, width)| (!headings[*index].has_states, *width)) {
+    /// Shortens the widest text until the columns fit, and states last. Numbers are never shortened, so the last column is
+    /// dropped if no text can be.
+    fn shorten_texts(&self, columns: &mut Widths, room: u16) {
+        while total_width(columns) > room {
+            let texts = columns.iter_mut().filter(|(index, _)| !self.headings[*index].is_right);
+            let candidates = texts.filter(|(_, width)| *width > NARROWEST);
+            match candidates.max_by_key(|(index, width)| (!self.headings[*index].has_states, *width)) {
                 Some((_, width)) => *width -= 1,
                 None => _ = columns.pop(),
             }
         }
+    }
 
-        // Spare room goes to growing columns and names, from left to right.
-        let mut spare = room - total_width(&columns);
-        for (index, width) in &mut columns {
-            if headings[*index].is_growing || headings[*index].has_names {
-                let more = content_width(*index).saturating_sub(*width).min(spare);
+    /// Gives spare room to growing columns and names, from left to right.
+    fn distribute_spare_room(&self, columns: &mut Widths, room: u16) {
+        let mut spare = room - total_width(columns);
+        for (index, width) in columns {
+            let heading = &self.headings[*index];
+            if heading.is_growing || heading.has_names {
+                let more = self.content_width(*index).saturating_sub(*width).min(spare);
                 *width += more;
                 spare -= more;
             }
         }
-        columns
     }
 }
 
