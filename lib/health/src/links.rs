@@ -58,41 +58,49 @@ pub(crate) struct JudgedPartition<'a> {
 impl JudgedPartition<'_> {
     /// Adds the partition to the effects of a cause, unless it is among them. The cause becomes an error if it stops writes.
     pub fn count_for(&self, cause: &mut Cause, facts: &Facts) {
-        if !cause.scope.add(&self.name) {
+        let is_new = cause.scope.add(&self.name);
+        if !is_new {
             return;
         }
-        if !cause.scope.checks.contains(&CheckId::Offline) {
+        let has_partition_checks = cause.scope.checks.contains(&CheckId::Offline);
+        if !has_partition_checks {
             cause.scope.checks.extend(PARTITION_CHECKS);
         }
 
         let replication = self.replication;
-        let nodes = &cause.scope.nodes;
-        // A silent broker that is still in the ISR is not the reason why others are missing.
-        let is_still_in_sync = cause.kind.is_outage()
-            && cause.kind != CauseKind::QuorumLost
-            && nodes.iter().all(|id| replication.isr.contains(id));
-
-        let effects = &mut cause.effects;
-        match replication.leader {
-            None => effects.offline += 1,
-            Some(id) if nodes.contains(&id) && facts.unreachable.contains_key(&id) => {
-                effects.silent_leader += 1
+        if let Some(leader) = replication.leader {
+            let is_leader_silent =
+                cause.scope.nodes.contains(&leader) && facts.unreachable.contains_key(&leader);
+            cause.effects.silent_leader += usize::from(is_leader_silent);
+            if self.may_lack_replicas_due_to(cause) {
+                cause.effects.under_min_isr +=
+                    usize::from(replication.is_under_min(self.min_isr) == Some(true));
+                cause.effects.under_replicated += usize::from(replication.is_under_replicated());
             }
-            Some(_) => {}
+        } else {
+            cause.effects.offline += 1;
         }
-        if replication.leader.is_some() && !is_still_in_sync {
-            effects.under_min_isr += usize::from(replication.is_under_min(self.min_isr) == Some(true));
-            effects.under_replicated += usize::from(replication.is_under_replicated());
+        if self.reassignment_waits_for(&cause.scope.nodes, facts) {
+            cause.effects.stalled_reassignments += 1;
         }
 
-        let moving = facts.under_way.as_ref().and_then(|all| all.get(&self.name));
-        let awaited = moving.map(|moving| moving.awaited(facts.profile)).unwrap_or_default();
-        let stalls_reassignment =
-            awaited.iter().any(|id| nodes.contains(id) && !replication.isr.contains(id));
-        effects.stalled_reassignments += usize::from(stalls_reassignment);
-
-        if effects.stops_writes() {
+        if cause.effects.stops_writes() {
             cause.severity = Severity::Error;
         }
+    }
+
+    /// Returns false for the outage of a broker that is still in the ISR. It is not the reason why others are missing.
+    fn may_lack_replicas_due_to(&self, cause: &Cause) -> bool {
+        let is_node_outage = cause.kind.is_outage() && cause.kind != CauseKind::QuorumLost;
+        !is_node_outage || cause.scope.nodes.iter().any(|id| !self.replication.isr.contains(id))
+    }
+
+    /// Returns true if a reassignment of the partition waits for one of these nodes to join the ISR.
+    fn reassignment_waits_for(&self, nodes: &BTreeSet<NodeId>, facts: &Facts) -> bool {
+        let Some(moving) = facts.under_way.as_ref().and_then(|all| all.get(&self.name)) else { return false };
+        moving
+            .awaited(facts.profile)
+            .iter()
+            .any(|id| nodes.contains(id) && !self.replication.isr.contains(id))
     }
 }

@@ -17,6 +17,17 @@ const EVIDENCE_PER_FINDING: usize = 2;
 /// Maximum number of stalled partitions that a problem names.
 const STALLED_MAX: usize = 50;
 
+/// Returns the first lines of the evidence of each finding, without repetitions.
+fn distinct_evidence<'a>(findings: impl Iterator<Item = &'a GroupFinding>) -> Vec<String> {
+    let mut evidence = Vec::new();
+    for line in findings.flat_map(|finding| finding.evidence.iter().take(EVIDENCE_PER_FINDING)) {
+        if !evidence.contains(line) {
+            evidence.push(line.clone());
+        }
+    }
+    evidence
+}
+
 impl GroupEvidence {
     /// Judges the group.
     pub fn summary(&self) -> GroupSummary {
@@ -79,21 +90,17 @@ impl GroupEvidence {
         }
         let oldest = Since::earliest(wait_starts);
 
-        let lines = ranked.iter().flat_map(|(_, finding)| finding.evidence.iter().take(EVIDENCE_PER_FINDING));
-        let mut evidence: Vec<String> = Vec::new();
-        for line in lines {
-            if !evidence.contains(line) {
-                evidence.push(line.clone());
-            }
-        }
+        let mut evidence = distinct_evidence(ranked.iter().map(|(_, finding)| *finding));
         if let (CauseKind::StoppedGroup | CauseKind::SlowGroup, Some(oldest)) = (kind, oldest) {
             evidence.push(format!("the oldest unread record is {} old", oldest.describe(seen.at_ms)));
         }
 
         let harm = Harm { case: self, finding, waited_ms: oldest.map(|oldest| seen.at_ms - oldest.at_ms) };
+        // Each kind of problem has its own rule for the harm that raises an alarm.
+        let is_alarm = finding.is_problem && (kind.problem().group.as_ref()?.is_alarm)(&harm);
         Some(GroupProblem {
             kind,
-            is_alarm: finding.is_problem && (kind.problem().group.as_ref()?.is_alarm)(&harm),
+            is_alarm,
             evidence,
             stalled: stalled.into_iter().take(STALLED_MAX).cloned().collect(),
             reason: finding.reason.clone(),

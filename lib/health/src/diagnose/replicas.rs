@@ -60,18 +60,21 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
             let mut is_explained = false;
             for &id in &partition.replicas {
                 let is_missing = replication.missing().any(|missing| missing == id);
-                let link = partition.leader.map(|leader| Link { follower: id, leader });
-                if let Some(index) = failures.of_replica(partition, id, is_missing) {
-                    judged.count_for(&mut causes[index], facts);
+                if let Some(cause_index) = failures.of_replica(partition, id, is_missing) {
+                    judged.count_for(&mut causes[cause_index], facts);
                     is_explained = true;
-                } else if let Some(link) = link {
-                    if is_missing {
-                        // Its cause is found at the end, when all links can be compared.
-                        links.lagging.entry(link).or_default().push(judged.clone());
-                        is_explained = true;
-                    } else if link.leader != id && partition.isr.contains(&id) {
-                        links.in_sync.insert(link);
-                    }
+                    continue;
+                }
+
+                // No known failure affects this replica, so its state is that of its link to the leader.
+                let Some(leader) = partition.leader else { continue };
+                let link = Link { follower: id, leader };
+                if is_missing {
+                    // Its cause is found at the end, when all links can be compared.
+                    links.lagging.entry(link).or_default().push(judged.clone());
+                    is_explained = true;
+                } else if id != leader && partition.isr.contains(&id) {
+                    links.in_sync.insert(link);
                 }
             }
 

@@ -15,32 +15,47 @@ pub fn causes_of(subject: &Subject, facts: &Facts, causes: &[Cause]) -> Vec<Caus
         return concerning.into_iter().cloned().collect();
     }
 
-    // Only the whole cluster tells a slow link from a slow broker, so the object alone decides no cause.
-    let subject_causes = diagnose(&facts_of(subject, facts));
-    let restrict = |cause: &Cause| {
-        if cause.kind.family() == Family::Connector {
-            return cause.clone();
-        }
+    // Only the whole cluster tells a slow link from a slow broker. So a second diagnosis, of the object alone, adds and
+    // removes no cause. It only supplies the effects and the advice.
+    let object_causes = diagnose(&facts_of(subject, facts));
+    concerning.into_iter().map(|cluster_cause| restrict(cluster_cause, &object_causes)).collect()
+}
 
-        // `own` is the same cause as the diagnosis of the object alone finds it.
-        let same_kind = || subject_causes.iter().filter(|own| own.kind == cause.kind);
-        let own = same_kind().find(|own| own.target == cause.target).or_else(|| {
-            // A hanging transaction is named after the first one found, so its target may differ in the two diagnoses.
-            same_kind().find(|own| own.scope.nodes.is_empty() && !own.kind.is_of_group())
-        });
-        match own {
-            Some(own) if cause.kind.family() == Family::Replication => {
-                Cause { effects: own.effects, next: own.next.clone(), ..cause.clone() }
-            }
-            Some(own) => {
-                // The remedy for a broker changes all of its partitions.
-                let proposal = if cause.scope.nodes.is_empty() { &own.proposal } else { &cause.proposal };
-                Cause { severity: cause.severity, proposal: proposal.clone(), ..own.clone() }
-            }
-            None => Cause { effects: Effects::default(), ..cause.clone() },
-        }
+/// Restricts a cause of the cluster to an object. `object_causes` is the diagnosis of that object alone.
+fn restrict(cluster_cause: &Cause, object_causes: &[Cause]) -> Cause {
+    let family = cluster_cause.kind.family();
+    if family == Family::Connector {
+        return cluster_cause.clone();
+    }
+    let Some(object_cause) = counterpart(cluster_cause, object_causes) else {
+        return Cause { effects: Effects::default(), ..cluster_cause.clone() };
     };
-    concerning.into_iter().map(restrict).collect()
+
+    // Only the cluster's cause compares all links, so its title and its evidence stay.
+    if family == Family::Replication {
+        return Cause {
+            effects: object_cause.effects,
+            next: object_cause.next.clone(),
+            ..cluster_cause.clone()
+        };
+    }
+
+    // The remedy for a broker changes all of its partitions.
+    let is_about_nodes = !cluster_cause.scope.nodes.is_empty();
+    let proposal = if is_about_nodes { &cluster_cause.proposal } else { &object_cause.proposal };
+    Cause { severity: cluster_cause.severity, proposal: proposal.clone(), ..object_cause.clone() }
+}
+
+/// Finds a cause of the cluster in the diagnosis of a single object.
+fn counterpart<'a>(cluster_cause: &Cause, object_causes: &'a [Cause]) -> Option<&'a Cause> {
+    let same_kind = || object_causes.iter().filter(|cause| cause.kind == cluster_cause.kind);
+    // Nodes and groups have the same target in both diagnoses. Other targets may differ: a hanging transaction is named
+    // after the first one found.
+    let may_have_other_target = |cause: &&Cause| cause.scope.nodes.is_empty() && !cause.kind.is_of_group();
+
+    same_kind()
+        .find(|cause| cause.target == cluster_cause.target)
+        .or_else(|| same_kind().find(may_have_other_target))
 }
 
 /// Returns the facts about the nodes, and about the partitions and groups that belong to an object.

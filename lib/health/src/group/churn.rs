@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_client::admin::GroupMember;
+
 use super::{GroupObservation, is_rebalancing};
 
 /// Time without changes after which earlier ones are forgotten. It exceeds the default of `max.poll.interval.ms`.
@@ -37,44 +39,60 @@ pub struct Churn {
 impl Churn {
     /// Adds the changes between two observations to those of the earlier one.
     pub(super) fn of(previous: &GroupObservation, now: &GroupObservation) -> Self {
-        let known = &previous.times.churn;
-        let mut churn =
-            if known.has_changed(FORGOTTEN_AFTER_MS, now.at_ms) { known.clone() } else { Self::default() };
-        churn.has_committed |=
-            now.positions.iter().any(|(partition, at)| previous.committed(partition) != at.offset());
+        let earlier = &previous.times.churn;
+        let is_remembered = earlier.has_changed(FORGOTTEN_AFTER_MS, now.at_ms);
+        let mut churn = if is_remembered { earlier.clone() } else { Self::default() };
+        churn.has_committed |= now
+            .positions
+            .iter()
+            .any(|(partition, position)| previous.committed(partition) != position.offset());
 
-        let before = previous.member_ids();
-        let after = now.member_ids();
-        if before == after {
+        let members_before = previous.member_ids();
+        let members_now = now.member_ids();
+        if members_before == members_now {
             let has_rebalanced = previous.is_settled()
                 && (is_rebalancing(&now.group.state) || previous.group.epoch != now.group.epoch);
             if has_rebalanced {
-                churn.repeats = if churn.has_changed(FAST_MS, now.at_ms) { churn.repeats + 1 } else { 1 };
-                churn.changed_ms = Some(now.at_ms);
+                churn.count_rebalance_with_same_members(now.at_ms);
             }
             return churn;
         }
 
         // A batch job is no loop: all its members leave, and they have done their work.
         let has_worked = churn.has_committed || now.total().exact() == Some(0);
-        let have_all_left = !before.is_empty() && before.is_disjoint(&after);
+        let have_all_left = !members_before.is_empty() && members_before.is_disjoint(&members_now);
         if have_all_left && has_worked {
             return Self::default();
         }
 
-        for member in previous.group.members.iter().filter(|member| !after.contains(member.id.as_str())) {
-            // A round ends when a member leaves that joined during it. Members that were there from the start belong to round 0.
-            let joined_in_round = churn.joined.remove(&member.id).unwrap_or(0);
-            if joined_in_round == churn.rounds {
-                churn.rounds += 1;
-                churn.period_ms = now.at_ms - churn.round_ms;
-                churn.round_ms = now.at_ms;
-                churn.left = Some(member.describe());
-                churn.has_committed = false;
-            }
+        for member in previous.group.members.iter().filter(|member| !members_now.contains(member.id.as_str()))
+        {
+            churn.note_departure(member, now.at_ms);
         }
-        churn.joined.extend(after.difference(&before).map(|id| ((*id).to_owned(), churn.rounds)));
+        for &new_member in members_now.difference(&members_before) {
+            churn.joined.insert(new_member.to_owned(), churn.rounds);
+        }
         Self { repeats: 0, changed_ms: Some(now.at_ms), ..churn }
+    }
+
+    /// Counts the rebalances that follow each other quickly. After a longer pause, the count starts again.
+    fn count_rebalance_with_same_members(&mut self, now_ms: i64) {
+        self.repeats = if self.has_changed(FAST_MS, now_ms) { self.repeats + 1 } else { 1 };
+        self.changed_ms = Some(now_ms);
+    }
+
+    /// Ends the current round if the member joined during it. Members that were there from the start belong to round 0.
+    fn note_departure(&mut self, member: &GroupMember, now_ms: i64) {
+        let joined_in_round = self.joined.remove(&member.id).unwrap_or(0);
+        if joined_in_round != self.rounds {
+            return;
+        }
+
+        self.rounds += 1;
+        self.period_ms = now_ms - self.round_ms;
+        self.round_ms = now_ms;
+        self.left = Some(member.describe());
+        self.has_committed = false;
     }
 
     /// Returns true if the group has rebalanced within this time.

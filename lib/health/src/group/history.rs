@@ -90,37 +90,39 @@ impl GroupHistory {
     pub fn add(&mut self, mut seen: GroupObservation) -> GroupEvidence {
         let packed = Arc::new(PackedObservation::of(&seen, self.latest.as_deref()));
         let step_ms = self.step_ms(&seen.group);
+        self.store_times(&mut seen.times);
 
-        // The times of the partitions are stored packed, so they are taken out while the others are cloned.
-        let partitions = std::mem::take(&mut seen.times.partitions);
-        self.times = seen.times.clone();
-        self.partition_times = Some(PackedList::of(partitions.values()));
-        seen.times.partitions = partitions;
+        // Two observations are compared only if healthy members commit between them.
+        let is_old_enough = |checkpoint: &Arc<PackedObservation>| packed.at_ms - checkpoint.at_ms >= step_ms;
+        let comparable = self.checkpoints.iter().rev().filter(|checkpoint| is_old_enough(checkpoint));
+        let evidence = compare(seen, comparable.map(|checkpoint| checkpoint.unpack()));
 
-        // A checkpoint is due when it is old enough to be compared with this observation.
-        let is_due = |checkpoint: &Arc<PackedObservation>| packed.at_ms - checkpoint.at_ms >= step_ms;
-        let mut due =
-            self.checkpoints.iter().rev().filter(|checkpoint| is_due(checkpoint)).map(|due| due.unpack());
-        let evidence = match (due.next(), due.next()) {
-            (Some(first), earlier) if earlier.is_some() || !needs_third_observation(&first, &seen) => {
-                GroupEvidence { earlier, ..GroupEvidence::of(first, seen) }
-            }
-            // Without enough checkpoints, the observation is compared with itself.
-            _ => GroupEvidence { is_provisional: seen.may_change(), ..GroupEvidence::of(seen.clone(), seen) },
-        };
-
-        if self.checkpoints.back().is_none_or(is_due) {
+        if self.checkpoints.back().is_none_or(is_old_enough) {
             self.checkpoints.push_back(Arc::clone(&packed));
         }
         if self.checkpoints.len() > CHECKPOINTS {
             self.checkpoints.pop_front();
         }
 
-        let pause_ms = if packed.group.members.is_empty() { self.pause_ms } else { 0 };
+        let habits = self.habits(&packed.group);
         self.latest = Some(packed);
-        let usual_wait_ms = self.commit_wait_ms.max(pause_ms);
-        let habits = Habits { usual_wait_ms, commits_seen: self.commits_seen, is_service: self.is_service };
         GroupEvidence { habits, ..evidence }
+    }
+
+    /// Stores a copy of the times. Those of the partitions are stored packed, so they are taken out while the others are
+    /// cloned.
+    fn store_times(&mut self, times: &mut GroupTimes) {
+        let partitions = std::mem::take(&mut times.partitions);
+        self.times = times.clone();
+        self.partition_times = Some(PackedList::of(partitions.values()));
+        times.partitions = partitions;
+    }
+
+    /// Returns the usual behaviour of the group. Its last pause counts only while it has no members.
+    fn habits(&self, group: &GroupDescription) -> Habits {
+        let pause_ms = if group.members.is_empty() { self.pause_ms } else { 0 };
+        let usual_wait_ms = self.commit_wait_ms.max(pause_ms);
+        Habits { usual_wait_ms, commits_seen: self.commits_seen, is_service: self.is_service }
     }
 
     fn learn_waits(&mut self, previous: &GroupObservation, now: &GroupObservation) {
@@ -151,6 +153,19 @@ impl GroupHistory {
         let is_rare = (2 * COMMITTED_WITHIN_MS..=COMMIT_WAIT_MAX_MS).contains(&self.commit_wait_ms);
         if is_rare { usual.max(self.commit_wait_ms + COMMITTED_WITHIN_MS) } else { usual }
     }
+}
+
+/// Compares an observation with the first two of the `checkpoints`, which begin with the newest.
+fn compare(seen: GroupObservation, mut checkpoints: impl Iterator<Item = GroupObservation>) -> GroupEvidence {
+    if let Some(first) = checkpoints.next() {
+        let earlier = checkpoints.next();
+        if earlier.is_some() || !needs_third_observation(&first, &seen) {
+            return GroupEvidence { earlier, ..GroupEvidence::of(first, seen) };
+        }
+    }
+
+    // Without enough checkpoints, the observation is compared with itself.
+    GroupEvidence { is_provisional: seen.may_change(), ..GroupEvidence::of(seen.clone(), seen) }
 }
 
 /// Returns the length of the period without members that ends with `now`. If it began before the first observation, the

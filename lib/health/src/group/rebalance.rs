@@ -68,42 +68,50 @@ fn stopped_first(seen: &GroupObservation) -> Vec<&GroupMember> {
 
 /// Describes why members of a classic group are suspected, or the partitions that lead to them.
 fn suspicions(seen: &GroupObservation) -> Vec<String> {
-    let partitions = || seen.times.partitions.iter();
-    if partitions().any(|(_, times)| !times.owners.is_empty()) {
-        let describe = |member: &GroupMember| {
-            let is_own = |times: &PartitionTimes| times.owners.iter().any(|owner| owner.member == member.id);
-            let own = || partitions().filter(|(_, times)| is_own(times));
-            let unread = Since::earliest(own().filter_map(|(_, times)| times.unread))?;
-            Some(format!(
-                "{} stopped first: records in {} have waited for {}",
-                member.describe(),
-                list(own().map(|(partition, _)| partition)),
-                unread.describe(seen.at_ms)
-            ))
-        };
-        return stopped_first(seen).into_iter().filter_map(describe).collect();
-    }
-
     // Some brokers report no assignments during the rebalance of a classic group.
+    let knows_owners = seen.times.partitions.values().any(|times| !times.owners.is_empty());
+    if knows_owners {
+        stopped_first(seen).into_iter().filter_map(|member| describe_suspect(seen, member)).collect()
+    } else {
+        describe_partitions_stopped_first(seen).into_iter().collect()
+    }
+}
+
+/// Describes the partitions of a member that stopped first; `None` if they have no unread records.
+fn describe_suspect(seen: &GroupObservation, member: &GroupMember) -> Option<String> {
+    let is_owned = |times: &PartitionTimes| times.owners.iter().any(|owner| owner.member == member.id);
+    let owned = || seen.times.partitions.iter().filter(|(_, times)| is_owned(times));
+    let unread = Since::earliest(owned().filter_map(|(_, times)| times.unread))?;
+
+    Some(format!(
+        "{} stopped first: records in {} have waited for {}",
+        member.describe(),
+        list(owned().map(|(partition, _)| partition)),
+        unread.describe(seen.at_ms)
+    ))
+}
+
+/// Describes the partitions whose unread records are much older than those of others, if there are any.
+fn describe_partitions_stopped_first(seen: &GroupObservation) -> Option<String> {
     let unread = || {
-        partitions().filter_map(|(partition, times)| {
+        seen.times.partitions.iter().filter_map(|(partition, times)| {
             let since = times.unread?;
             times.has_timestamp().then_some((partition, since.at_ms))
         })
     };
-    let unread_ms = || unread().map(|(_, at_ms)| at_ms);
-    let Some((first_ms, last_ms)) = unread_ms().min().zip(unread_ms().max()) else { return Vec::new() };
+    let first_ms = unread().map(|(_, at_ms)| at_ms).min()?;
+    let last_ms = unread().map(|(_, at_ms)| at_ms).max()?;
     // Partitions that stopped at about the same time point to no member.
     if last_ms - first_ms <= 2 * STOPPED_WITHIN_MS {
-        return Vec::new();
+        return None;
     }
 
-    let first = unread().filter(|(_, at_ms)| at_ms - first_ms <= STOPPED_WITHIN_MS);
-    vec![format!(
+    let oldest = unread().filter(|(_, at_ms)| at_ms - first_ms <= STOPPED_WITHIN_MS);
+    Some(format!(
         "the oldest unread records are in {}, {} s older than in others: suspect the member that read them",
-        list(first.map(|(partition, _)| partition)),
+        list(oldest.map(|(partition, _)| partition)),
         (last_ms - first_ms) / 1000
-    )]
+    ))
 }
 
 fn list<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> String {
@@ -112,39 +120,44 @@ fn list<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> String 
 
 /// Finds a rebalance that is in progress, or that happened between the observations.
 pub(crate) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
-    let first = &case.first.group;
-    let second = &case.second.group;
-    let since = case.second.times.state;
-    let state = format!("state {} for {}", second.state, since.describe(case.second.at_ms));
-    let stuck = case.stuck_rebalance();
-    let (what, mut evidence) = match (&stuck, is_rebalancing(&second.state)) {
-        (Some(stuck), _) => ("the rebalance is stuck", vec![format!("{state}: {}", stuck.describe())]),
-        (None, true) if case.second.at_ms - since.at_ms >= 1000 => ("rebalance in progress", vec![state]),
-        (None, true) => ("rebalance in progress", vec![format!("state {}", second.state)]),
-        (None, false) => ("the group has just rebalanced", Vec::new()),
-    };
+    let seen = &case.second;
+    let state = &seen.group.state;
+    let since = seen.times.state;
+    let state_with_duration = format!("state {state} for {}", since.describe(seen.at_ms));
 
-    if stuck.is_some() && second.state == "PreparingRebalance" {
-        evidence.extend(suspicions(&case.second));
-    }
-    if let (Some(before), Some(after)) = (first.epoch, second.epoch)
-        && before != after
-    {
-        let seconds = (case.second.at_ms - case.first.at_ms) / 1000;
-        evidence.push(format!("the group epoch went from {before} to {after} within {seconds} s"));
+    if let Some(stuck) = case.stuck_rebalance() {
+        let mut evidence = vec![format!("{state_with_duration}: {}", stuck.describe())];
+        if state == "PreparingRebalance" {
+            evidence.extend(suspicions(seen));
+        }
+        evidence.extend(describe_epoch_change(case));
+
+        let advice = "restart the member that has stopped polling; otherwise the group waits until session.timeout.ms or max.poll.interval.ms removes it";
+        let finding = problem(FindingId::Rebalancing, "the rebalance is stuck", evidence, advice)?;
+        return Some(finding.blaming(blockers(seen)));
     }
 
-    let advice = match stuck {
-        Some(_) => {
-            "restart the member that has stopped polling; otherwise the group waits until session.timeout.ms or max.poll.interval.ms removes it"
-        }
-        None => {
-            "look for members that restart or exceed max.poll.interval.ms; static membership reduces rebalances"
-        }
-    };
-    let blockers = if stuck.is_some() { blockers(&case.second) } else { Vec::new() };
+    let is_in_progress = is_rebalancing(state);
+    let mut evidence = Vec::new();
+    if is_in_progress {
+        let has_lasted_a_second = seen.at_ms - since.at_ms >= 1000;
+        evidence.push(if has_lasted_a_second { state_with_duration } else { format!("state {state}") });
+    }
+    evidence.extend(describe_epoch_change(case));
+
+    let what = if is_in_progress { "rebalance in progress" } else { "the group has just rebalanced" };
+    let advice =
+        "look for members that restart or exceed max.poll.interval.ms; static membership reduces rebalances";
     // Without evidence, there was no rebalance, and `problem` returns `None`.
-    Some(problem(FindingId::Rebalancing, what, evidence, advice)?.blaming(blockers))
+    problem(FindingId::Rebalancing, what, evidence, advice)
+}
+
+/// Describes the change of the group epoch between the observations, if there is one.
+fn describe_epoch_change(case: &GroupEvidence) -> Option<String> {
+    let before = case.first.group.epoch?;
+    let after = case.second.group.epoch?;
+    let seconds = (case.second.at_ms - case.first.at_ms) / 1000;
+    (before != after).then(|| format!("the group epoch went from {before} to {after} within {seconds} s"))
 }
 
 /// Finds members that joined or left.

@@ -1,14 +1,14 @@
 //! Start times of what an observation shows: the state of the group, the owner of each partition, and the wait of the
 //! oldest unread record. Kafka reports none of them, so each observation derives them from the previous one. Pure.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
 use super::churn::Churn;
 use super::{GroupObservation, StuckRebalance, is_rebalancing};
-use kr_client::admin::{Position, RecordTime, TopicPartition};
+use kr_client::admin::{GroupMember, Position, RecordTime, TopicPartition};
 
 /// Time after which a denied read of records is tried again. Brokers log every denial.
 const DENIED_FOR_MS: i64 = 300_000;
@@ -132,30 +132,16 @@ impl GroupTimes {
         let members = now.member_ids();
 
         let partition_times = |(partition, position): (&TopicPartition, &Position)| {
-            let before = previous.and_then(|previous| previous.times.partitions.get(partition));
-            let owners_before = before.map_or(&[][..], |before| &before.owners);
-            let owner = |member: &str| PartitionOwner {
-                member: member.to_owned(),
-                since: owners_before
-                    .iter()
-                    .find(|owner| owner.member == member)
-                    .map_or(start, |owner| owner.since),
-                is_former: false,
-            };
+            let times_before = previous.and_then(|previous| previous.times.partitions.get(partition));
+            let owners_before = times_before.map_or(&[][..], |times| &times.owners);
             let owners = match assigned.get(partition) {
-                Some(members) => members.iter().map(|member| owner(&member.id)).collect(),
-                // Kafka may report no owner during a rebalance, so the former ones are kept while they are members.
-                None if is_rebalancing(&now.group.state) => owners_before
-                    .iter()
-                    .filter(|owner| members.contains(owner.member.as_str()))
-                    .map(|owner| PartitionOwner { is_former: true, ..owner.clone() })
-                    .collect(),
+                Some(assignees) => current_owners(assignees, owners_before, start),
+                // Kafka may report no owner during a rebalance.
+                None if is_rebalancing(&now.group.state) => former_owners(owners_before, &members),
                 None => Vec::new(),
             };
 
-            let earlier = previous.zip(before).and_then(|(previous, times)| {
-                Some(Earlier { at_ms: previous.at_ms, position: previous.positions.get(partition)?, times })
-            });
+            let earlier = previous.and_then(|previous| Earlier::of(previous, partition));
             (partition.clone(), PartitionTimes { owners, ..progress(now.at_ms, position, earlier) })
         };
 
@@ -167,6 +153,26 @@ impl GroupTimes {
             partitions: now.positions.iter().map(partition_times).collect(),
         }
     }
+}
+
+/// Returns the members to which a partition is assigned. Those that did not have it before own it since `start`.
+fn current_owners(
+    assignees: &[&GroupMember],
+    owners_before: &[PartitionOwner],
+    start: Since,
+) -> Vec<PartitionOwner> {
+    let as_owner = |member: &&GroupMember| {
+        let before = owners_before.iter().find(|owner| owner.member == member.id);
+        let since = before.map_or(start, |owner| owner.since);
+        PartitionOwner { member: member.id.clone(), since, is_former: false }
+    };
+    assignees.iter().map(as_owner).collect()
+}
+
+/// Returns the earlier owners of a partition that are still members, marked as former ones.
+fn former_owners(owners_before: &[PartitionOwner], members: &BTreeSet<&str>) -> Vec<PartitionOwner> {
+    let remaining = owners_before.iter().filter(|owner| members.contains(owner.member.as_str()));
+    remaining.map(|owner| PartitionOwner { is_former: true, ..owner.clone() }).collect()
 }
 
 fn written_ms(previous: &GroupObservation, now: &GroupObservation) -> Option<i64> {
@@ -202,6 +208,14 @@ struct Earlier<'a> {
     times: &'a PartitionTimes,
 }
 
+impl<'a> Earlier<'a> {
+    fn of(previous: &'a GroupObservation, partition: &TopicPartition) -> Option<Self> {
+        let times = previous.times.partitions.get(partition)?;
+        let position = previous.positions.get(partition)?;
+        Some(Self { at_ms: previous.at_ms, position, times })
+    }
+}
+
 /// Returns the times of the last commit and of the oldest unread record. Keeps the `earlier` result of reading that record
 /// while it is valid.
 fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> PartitionTimes {
@@ -229,20 +243,26 @@ fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> Pa
         times.unread = written(at_ms, position, earlier).or(times.unread);
     }
 
-    // The transaction of the record has ended since it was read.
-    let may_be_aborted = |record: &RecordTime| {
-        let was_open = earlier.position.log.stable_end.is_some_and(|stable| stable <= record.offset);
-        was_open && Some(record.offset) < position.log.stable_end
-    };
-    let is_valid = |next: &&NextRecord| match next {
-        NextRecord::Found(record) => is_same_record && !may_be_aborted(record),
-        NextRecord::Missing => is_same_record && earlier.position.log.end == position.log.end,
-        NextRecord::Denied { at_ms: denied_ms, .. } => at_ms - denied_ms < DENIED_FOR_MS,
-    };
-    if let Some(next) = earlier.times.next.as_ref().filter(is_valid) {
-        times.set_next(next.clone());
+    if let Some(next) = &earlier.times.next {
+        let is_still_valid = match next {
+            NextRecord::Found(record) => {
+                is_same_record && !may_be_aborted(record, earlier.position, position)
+            }
+            NextRecord::Missing => is_same_record && earlier.position.log.end == position.log.end,
+            NextRecord::Denied { at_ms: denied_ms, .. } => at_ms - denied_ms < DENIED_FOR_MS,
+        };
+        if is_still_valid {
+            times.set_next(next.clone());
+        }
     }
     times
+}
+
+/// Returns true if the last stable offset has passed a record between two observations, so that its transaction has ended.
+fn may_be_aborted(record: &RecordTime, before: &Position, now: &Position) -> bool {
+    let was_open = before.log.stable_end.is_some_and(|stable| stable <= record.offset);
+    let has_ended = now.log.stable_end.is_some_and(|stable| record.offset < stable);
+    was_open && has_ended
 }
 
 /// Estimates when the first unread record was written, from two nearby offsets whose times are known. This needs no

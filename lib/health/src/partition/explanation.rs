@@ -233,45 +233,12 @@ impl PartitionEvidence {
             finding: format!("{}; {}; {}", transaction.describe(), transaction.effect(), transaction.next()),
         }));
 
-        let mut add = |confidence, broker: Option<NodeId>, finding: String| {
-            lines.push(Evidence { confidence, broker: broker.map(|id| id.0), finding });
-        };
-        match self.state() {
-            State::Healthy => {
-                add(Confidence::Certain, None, format!("all {} replicas are in sync", self.replicas.len()));
-            }
-            State::Unconfirmed => {
-                let finding = "the ISR still has all replicas: acks=all waits for them".to_owned();
-                add(Confidence::Likely, None, finding);
-            }
-            State::Leaderless => {
-                // The finding without a broker is the one about the missing leader.
-                for finding in self.findings().iter().filter(|finding| finding.broker.is_none()) {
-                    add(Confidence::Likely, None, finding.next());
-                    if let Some(advice) = finding.last_resort(&self.name) {
-                        let rows: Vec<_> = self.replicas.iter().map(|replica| replica.now.clone()).collect();
-                        add(Confidence::Certain, None, super::describe_survivors(&rows).unwrap_or_default());
-                        add(Confidence::Likely, None, advice);
-                    }
-                }
-            }
-            State::UnderReplicated => {
-                if self.min_isr.is_none() {
-                    let finding = "min.insync.replicas is unknown: writes with acks=all may be refused";
-                    add(Confidence::Possible, None, finding.to_owned());
-                }
-                if self.is_adding_unknown {
-                    let finding = "reassignments are unknown: one may be adding the missing replicas";
-                    add(Confidence::Possible, None, finding.to_owned());
-                }
-            }
-            State::Reassigning | State::UnderMinIsr | State::Blocked => {}
-        }
+        lines.extend(self.evidence_of_state());
 
         for id in self.ids(|replica| !replica.now.in_sync) {
             if self.adding.contains(&id) {
                 let finding = format!("a reassignment is adding a replica on broker {id}");
-                add(Confidence::Certain, Some(id), finding);
+                lines.push(Evidence { confidence: Confidence::Certain, broker: Some(id.0), finding });
             }
         }
         if !self.awaited.is_empty() {
@@ -283,6 +250,45 @@ impl PartitionEvidence {
         // Each transaction of the partition has a line of its own.
         let causes = self.causes.iter().filter(|cause| cause.kind != CauseKind::HangingTransaction);
         causes.map(|cause| Evidence::of_cause(cause)).chain(lines).collect()
+    }
+
+    /// Returns the lines that follow from the state of the partition as a whole.
+    fn evidence_of_state(&self) -> Vec<Evidence> {
+        let mut lines = Vec::new();
+        let mut add =
+            |confidence, finding: String| lines.push(Evidence { confidence, broker: None, finding });
+
+        match self.state() {
+            State::Healthy => {
+                add(Confidence::Certain, format!("all {} replicas are in sync", self.replicas.len()))
+            }
+            State::Unconfirmed => {
+                add(Confidence::Likely, "the ISR still has all replicas: acks=all waits for them".to_owned());
+            }
+            State::Leaderless => {
+                // The finding without a broker is the one about the missing leader.
+                for finding in self.findings().iter().filter(|finding| finding.broker.is_none()) {
+                    add(Confidence::Likely, finding.next());
+                    if let Some(advice) = finding.last_resort(&self.name) {
+                        let rows: Vec<_> = self.replicas.iter().map(|replica| replica.now.clone()).collect();
+                        add(Confidence::Certain, super::describe_survivors(&rows).unwrap_or_default());
+                        add(Confidence::Likely, advice);
+                    }
+                }
+            }
+            State::UnderReplicated => {
+                if self.min_isr.is_none() {
+                    let finding = "min.insync.replicas is unknown: writes with acks=all may be refused";
+                    add(Confidence::Possible, finding.to_owned());
+                }
+                if self.is_adding_unknown {
+                    let finding = "reassignments are unknown: one may be adding the missing replicas";
+                    add(Confidence::Possible, finding.to_owned());
+                }
+            }
+            State::Reassigning | State::UnderMinIsr | State::Blocked => {}
+        }
+        lines
     }
 }
 

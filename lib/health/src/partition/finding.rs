@@ -79,6 +79,16 @@ impl ReplicaFacts {
         let is_lost = self.is_offline && self.broker == BrokerState::Up;
         self.failure.clone().or_else(|| is_lost.then(|| "the cluster lists it as offline".to_owned()))
     }
+
+    /// Returns true if its broker is out of service or does not respond.
+    fn is_broker_absent(&self) -> bool {
+        !matches!(self.broker, BrokerState::Up | BrokerState::Unknown)
+    }
+
+    /// Returns true if neither its broker nor the replica itself is known to have failed.
+    fn is_usable(&self) -> bool {
+        !self.is_broker_absent() && self.failure().is_none()
+    }
 }
 
 /// Replicas of a partition without a leader, by their chance to become the leader.
@@ -174,33 +184,34 @@ pub fn findings(
     if replication.leader.is_none() {
         // Eligible replicas can lead only if the ISR is empty.
         let can_lead = if replication.isr.is_empty() { eligible } else { Some(replication.isr) };
-        let select = |is_wanted: fn(&ReplicaFacts) -> bool| {
-            replication.replicas.iter().copied().filter(|id| is_wanted(&facts(*id))).collect()
-        };
+        let replicas = || replication.replicas.iter().copied();
         let candidates = Candidates {
             can_lead: can_lead.map(<[NodeId]>::to_vec),
-            available: select(|replica| {
-                matches!(replica.broker, BrokerState::Up | BrokerState::Unknown)
-                    && replica.failure().is_none()
-            }),
-            absent: select(|replica| !matches!(replica.broker, BrokerState::Up | BrokerState::Unknown)),
+            available: replicas().filter(|id| facts(*id).is_usable()).collect(),
+            absent: replicas().filter(|id| facts(*id).is_broker_absent()).collect(),
         };
         findings.push(PartitionFinding { broker: None, cause: Reason::NoLeader(candidates) });
     }
 
-    // Without a leader, no replica can copy records, and a replica that is being added is expected to lack some.
-    let may_lag = |id: &NodeId| replication.leader.is_none() || replication.adding.contains(id);
-    let is_missing = |id: &NodeId| match facts(*id).broker {
-        BrokerState::Up | BrokerState::Unknown if facts(*id).failure().is_none() => {
-            !replication.isr.contains(id) && !may_lag(id)
+    for &id in replication.replicas {
+        let replica = facts(id);
+        if needs_finding(replication, id, &replica) {
+            findings.push(PartitionFinding { broker: Some(id), cause: Reason::of(&replica) });
         }
-        _ => !replication.isr.contains(id) || replication.leader.is_none(),
-    };
-    for id in replication.replicas.iter().copied().filter(is_missing) {
-        findings.push(PartitionFinding { broker: Some(id), cause: Reason::of(&facts(id)) });
     }
     findings.sort_by_key(PartitionFinding::confidence);
     findings
+}
+
+/// Returns true if the replica on broker `id` is not in the state that the partition allows it to have.
+fn needs_finding(replication: Replication<'_>, id: NodeId, replica: &ReplicaFacts) -> bool {
+    // Without a leader, no replica can copy records, so only the unusable ones are of interest.
+    if replication.leader.is_none() {
+        return !replica.is_usable();
+    }
+
+    let is_expected_to_lag = replication.adding.contains(&id) && replica.is_usable();
+    !replication.isr.contains(&id) && !is_expected_to_lag
 }
 
 impl Reason {

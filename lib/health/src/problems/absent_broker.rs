@@ -49,33 +49,18 @@ fn cause_in(id: NodeId, kind: CauseKind, state: &str) -> Cause {
 pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     let name = format!("broker {id}");
     let process = facts.nodes.processes.get(&id);
-    // Until the controller fences a broker, only the quorum can confirm that other nodes miss it too.
-    let is_missed_by_quorum =
-        facts.is_quorum_lost() || facts.margin().is_some_and(|margin| margin.lost.contains(&id));
-    // A broker that is not fenced still sends heartbeats, or has only just stopped.
-    let is_only_late = matches!(state, BrokerState::Silent(_)) && process == Some(&Process::Frozen);
 
-    let (kind, title) = match (&state, process) {
-        (BrokerState::ShutDown, None | Some(Process::Down)) => {
-            (CauseKind::BrokerDown, "is down after a clean shutdown")
-        }
-        (BrokerState::ShutDown, _) if facts.history.is_restarting(id) => return restarting(id),
-        _ if is_only_late && follows_quorum(facts, id) => return unresponsive(id, FOLLOWS_QUORUM),
-        _ if is_only_late && facts.profile.store != MetadataStore::KRaft && facts.quorum.is_none() => {
-            return unresponsive(id, STAYS_LISTED);
-        }
-        _ if is_only_late => (CauseKind::BrokerFrozen, "is frozen or very slow"),
-        (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
-        (BrokerState::Silent(_), _) if !is_missed_by_quorum || process != Some(&Process::Down) => {
-            (CauseKind::BrokerUnreachable, "does not answer")
-        }
-        (_, Some(Process::Down)) => (CauseKind::BrokerDown, "is down"),
-        (_, Some(Process::Running)) => (CauseKind::BrokerCutOff, "is cut off from the controller"),
-        (BrokerState::Fenced, None) => (CauseKind::BrokerDown, "is fenced"),
-        // A frozen process stops accepting connections when its backlog is full.
-        _ => (CauseKind::BrokerDown, "is down, frozen or cut off"),
-    };
+    let may_have_process = !matches!(process, None | Some(Process::Down));
+    if state == BrokerState::ShutDown && may_have_process && facts.history.is_restarting(id) {
+        return restarting(id);
+    }
+    // A silent broker is not fenced yet. If it also accepts connections, it may be slow instead of frozen.
+    let may_be_slow = matches!(state, BrokerState::Silent(_)) && process == Some(&Process::Frozen);
+    if may_be_slow && let Some(sign) = sign_of_life(facts, id) {
+        return unresponsive(id, sign);
+    }
 
+    let (kind, title) = kind_and_title(facts, id, &state, process);
     let finding = PartitionFinding { broker: Some(id), cause: Reason::Broker(state) };
     let cause = cause_in(id, kind, title).because([finding.describe()]);
     if kind == CauseKind::BrokerUnreachable {
@@ -93,7 +78,47 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
     });
     let next = process.and_then(|process| process.next(&name)).unwrap_or_else(|| finding.next());
     let cause = cause.because(probe_evidence).then(format!("{next}, then `kr wait --for isr-full`"));
-    if is_only_late { cause.then(ALLOW_MORE_TIME) } else { cause }
+    if may_be_slow { cause.then(ALLOW_MORE_TIME) } else { cause }
+}
+
+/// Names the failure of a broker from its `state` in the cluster and the connection attempt to its `process`.
+fn kind_and_title(
+    facts: &Facts,
+    id: NodeId,
+    state: &BrokerState,
+    process: Option<&Process>,
+) -> (CauseKind, &'static str) {
+    // Until the controller fences a broker, only the quorum can confirm that other nodes miss it too.
+    let is_missed_by_quorum =
+        facts.is_quorum_lost() || facts.margin().is_some_and(|margin| margin.lost.contains(&id));
+
+    match (state, process) {
+        (BrokerState::ShutDown, None | Some(Process::Down)) => {
+            (CauseKind::BrokerDown, "is down after a clean shutdown")
+        }
+        (BrokerState::Silent(_), Some(Process::Frozen)) => {
+            (CauseKind::BrokerFrozen, "is frozen or very slow")
+        }
+        (BrokerState::Silent(_), Some(Process::Down)) if is_missed_by_quorum => {
+            (CauseKind::BrokerDown, "is down")
+        }
+        (BrokerState::Silent(_), _) => (CauseKind::BrokerUnreachable, "does not answer"),
+        (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
+        (_, Some(Process::Down)) => (CauseKind::BrokerDown, "is down"),
+        (_, Some(Process::Running)) => (CauseKind::BrokerCutOff, "is cut off from the controller"),
+        (BrokerState::Fenced, None) => (CauseKind::BrokerDown, "is fenced"),
+        // A frozen process stops accepting connections when its backlog is full.
+        _ => (CauseKind::BrokerDown, "is down, frozen or cut off"),
+    }
+}
+
+/// Returns the sign that a broker is alive although it does not answer, if there is one.
+fn sign_of_life(facts: &Facts, id: NodeId) -> Option<&'static str> {
+    if follows_quorum(facts, id) {
+        return Some(FOLLOWS_QUORUM);
+    }
+    let has_no_quorum = facts.profile.store != MetadataStore::KRaft && facts.quorum.is_none();
+    has_no_quorum.then_some(STAYS_LISTED)
 }
 
 /// Returns true if a node leads the quorum, or has just fetched from its leader.
