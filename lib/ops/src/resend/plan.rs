@@ -1,6 +1,7 @@
 //! Reads the topic and selects the records to send. Changes nothing, and keeps only their offsets in memory.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use kr_client::admin::{AclOperation, OffsetSpec, TopicPartition};
@@ -45,6 +46,16 @@ pub(super) struct PartitionPlan {
     pub selected: Progress,
 }
 
+impl PartitionPlan {
+    fn select(&mut self, offsets: Range<Offset>) {
+        self.selected.set(offsets, Mark::Unconfirmed);
+    }
+
+    pub fn is_selected(&self, offset: Offset) -> bool {
+        self.selected.mark(offset) == Mark::Unconfirmed
+    }
+}
+
 /// Selects the records for which `matches` returns true. Its error is the reason why it cannot test a record. A dry run
 /// also predicts what the brokers would deny.
 pub async fn plan(
@@ -62,32 +73,34 @@ pub async fn plan(
     let router = Router::new(client, request, is_dry_run);
     let mut plan = ResendPlan { tally, group, partitions, router, topic: Arc::clone(&request.topic) };
 
-    let mut left = match request.scope {
+    let mut remaining = match request.scope {
         Scope::Range { limit: Some(limit), .. } => usize::try_from(limit).unwrap_or(usize::MAX),
         _ => usize::MAX,
     };
-    while left > 0
+    while remaining > 0
         && let Some((partition, letters)) = source.next(&mut plan.tally).await?
     {
         let Some(part) = plan.partitions.get_mut(&partition) else { continue };
 
-        let mut selected = Vec::new();
+        let mut matching = Vec::new();
         for letter in letters {
-            if !is_open(&letter, request, part, &mut plan.tally) {
+            if !earlier_runs_allow(&letter, request, part, &mut plan.tally) {
                 continue;
             }
             match matches(&letter.record).await {
-                Ok(true) => selected.push(letter),
+                Ok(true) => matching.push(letter),
                 Ok(false) => plan.tally.unmatched += 1,
                 Err(reason) => plan.tally.fail(&letter.record, *reason),
             }
         }
 
-        for (letter, record) in plan.router.route(selected, &mut plan.tally).await?.into_iter().take(left) {
+        let sendable = plan.router.route(matching, &mut plan.tally).await?;
+        for (letter, record) in sendable.into_iter().take(remaining) {
             plan.tally.add_example(&letter.record);
-            part.selected.set(letter.offsets, Mark::Unconfirmed);
-            *plan.tally.records.entry(record.map(|record| record.topic)).or_default() += 1;
-            left -= 1;
+            part.select(letter.offsets);
+            let target = record.map(|record| record.topic);
+            *plan.tally.records.entry(target).or_default() += 1;
+            remaining -= 1;
         }
     }
     Ok(plan)
@@ -189,7 +202,12 @@ fn read_plan(request: &ResendRequest, (partition, part): (&TopicPartition, &Part
 }
 
 /// Returns true if the results of earlier runs allow to select a record.
-fn is_open(letter: &Letter, request: &ResendRequest, part: &mut PartitionPlan, tally: &mut Tally) -> bool {
+fn earlier_runs_allow(
+    letter: &Letter,
+    request: &ResendRequest,
+    part: &mut PartitionPlan,
+    tally: &mut Tally,
+) -> bool {
     let mark = part.progress.mark(letter.record.offset);
     if mark == Mark::Done {
         // A run for one record has not seen the offsets around it.

@@ -102,40 +102,57 @@ impl Router {
         record: &ConsumedRecord,
         origin: Option<&Origin>,
     ) -> Result<Result<Target, Box<Failure>>, Error> {
-        let (topic, is_named_by_user) = match (&self.destination, origin, &self.own_topic) {
-            (Destination::Topic(topic), ..) | (_, None, Some(topic)) => (Arc::clone(topic), true),
-            (_, Some(origin), _) => (Arc::clone(&origin.topic), false),
-            (_, None, None) => {
-                let reason =
-                    Failure::new("NO_ORIGIN", &*record.topic, "no header names the topic to send it to");
-                return Ok(Err(Box::new(reason.hint(
-                    "name a topic with --to, or leave one behind with --record PARTITION:OFFSET --skip",
-                ))));
-            }
+        let topic = match self.target_topic(record, origin) {
+            Ok(topic) => topic,
+            Err(reason) => return Ok(Err(reason)),
         };
-
-        // Headers must not make the command read an internal topic either.
-        let origin_to_read = origin.filter(|origin| needs_original(record, origin) && origin.topic != topic);
-        let checked = [(&topic, is_named_by_user)]
-            .into_iter()
-            .chain(origin_to_read.map(|origin| (&origin.topic, false)));
-        for (name, is_named_by_user) in checked {
-            if let Some(reason) = refusal(name, is_named_by_user) {
-                return Ok(Err(Box::new(reason)));
-            }
-        }
+        let partition_count = match self.partitions(&topic).await? {
+            Ok(count) => count,
+            Err(reason) => return Ok(Err(reason)),
+        };
 
         // A record that returns to a topic that it was in keeps its partition, if that exists.
-        let partition = match origin {
-            _ if topic == record.topic => Some(record.partition),
-            Some(origin) if origin.topic == topic => origin.partition,
-            _ => None,
+        let former_partition = if topic == record.topic {
+            Some(record.partition)
+        } else {
+            origin.filter(|origin| origin.topic == topic).and_then(|origin| origin.partition)
         };
-        Ok(self.partitions(&topic).await?.map(|count| {
-            let exists =
-                |partition: &PartitionId| usize::try_from(partition.0).is_ok_and(|index| index < count);
-            Target { topic, partition: partition.filter(exists) }
-        }))
+        let exists =
+            |partition: &PartitionId| usize::try_from(partition.0).is_ok_and(|index| index < partition_count);
+        Ok(Ok(Target { topic, partition: former_partition.filter(exists) }))
+    }
+
+    /// Returns the topic that the user or a header names. Fails if that topic, or the one from which the original would be
+    /// read, must not be used.
+    fn target_topic(
+        &self,
+        record: &ConsumedRecord,
+        origin: Option<&Origin>,
+    ) -> Result<Arc<str>, Box<Failure>> {
+        let (topic, is_named_by_user) = if let Destination::Topic(topic) = &self.destination {
+            (topic, true)
+        } else if let Some(origin) = origin {
+            (&origin.topic, false)
+        } else if let Some(topic) = &self.own_topic {
+            (topic, true)
+        } else {
+            let reason = Failure::new("NO_ORIGIN", &*record.topic, "no header names the topic to send it to");
+            let hint = "name a topic with --to, or leave one behind with --record PARTITION:OFFSET --skip";
+            return Err(Box::new(reason.hint(hint)));
+        };
+        if let Some(reason) = refusal(topic, is_named_by_user) {
+            return Err(Box::new(reason));
+        }
+
+        // Headers must not make the command read an internal topic either.
+        if let Some(origin) = origin
+            && needs_original(record, origin)
+            && origin.topic != *topic
+            && let Some(reason) = refusal(&origin.topic, false)
+        {
+            return Err(Box::new(reason));
+        }
+        Ok(Arc::clone(topic))
     }
 
     /// Returns the number of partitions of a target.
@@ -201,52 +218,79 @@ fn position_of_original(origin: &Origin) -> Option<(TopicPartition, Offset)> {
     Some((partition, origin.offset?))
 }
 
-/// Builds the record for the target. It gets the time of sending, because retention could delete an old one at once.
-///
-/// If the dead letter lacks parts of the failed record, the original is sent instead. Without that original, a dead letter
-/// with a payload is sent itself and counted as a copy, and any other fails.
+/// Builds the record for the target: a copy of the dead letter, or of the original if the dead letter lacks parts of it.
+/// Fails if the dead letter has no payload and the original cannot be read.
 fn new_record(
     letter: &ConsumedRecord,
     origin: Option<&Origin>,
-    Target { topic, partition }: Target,
+    target: Target,
     originals: &Originals,
     tally: &mut Tally,
 ) -> Result<NewRecord, Box<Failure>> {
-    let mut headers = letter.headers.clone();
-    headers.retain(|header| !origin.is_some_and(|origin| origin.writer.owns(header)));
-    let key = letter.key.clone();
-    let value = letter.value.clone();
-    let record = NewRecord { topic, partition, key, value, headers, timestamp_ms: None };
-
-    let Some(origin) = origin.filter(|origin| needs_original(letter, origin)) else { return Ok(record) };
-    let original = match position_of_original(origin) {
-        Some((partition, offset)) => originals.at(&partition, offset),
-        None => {
-            Err(Box::new(Failure::new(NOT_FOUND, &*origin.topic, "no header has its partition and offset")))
-        }
-    };
+    let copy_of_letter = copy_letter(letter, origin, target);
+    let Some(origin) = origin else { return Ok(copy_of_letter) };
+    if !needs_original(letter, origin) {
+        return Ok(copy_of_letter);
+    }
 
     let has_payload = letter.key.is_some() || letter.value.is_some();
-    match original {
-        // The offset has another record if the topic was created again.
-        Ok(original) if !has_payload || (&original.key, &original.value) == (&letter.key, &letter.value) => {
-            tally.originals.entry(Arc::clone(&record.topic)).or_default().insert(origin.topic.to_string());
-            let ConsumedRecord { key, value, headers, .. } = original.clone();
-            Ok(NewRecord { key, value, headers, ..record })
-        }
-        Err(reason) if !has_payload => {
-            let message = format!(
-                "the dead letter has no payload, and the original cannot be read: {}",
-                reason.message
-            );
-            let hint = reason.hint.clone().or_else(|| Some(SKIP_HINT.to_owned()));
-            Err(Box::new(Failure { message, hint, ..*reason }))
-        }
-        _ => {
+    let original = match find_original(origin, originals) {
+        Ok(original) => original,
+        Err(_) if has_payload => {
             tally.copies += 1;
-            Ok(record)
+            return Ok(copy_of_letter);
         }
+        Err(reason) => return Err(Box::new(nothing_to_send(*reason))),
+    };
+
+    // The offset has another record if the topic was created again.
+    let is_other_record = has_payload && (original.key != letter.key || original.value != letter.value);
+    if is_other_record {
+        tally.copies += 1;
+        return Ok(copy_of_letter);
     }
+
+    tally.originals.entry(Arc::clone(&copy_of_letter.topic)).or_default().insert(origin.topic.to_string());
+    let ConsumedRecord { key, value, headers, .. } = original.clone();
+    Ok(NewRecord { key, value, headers, ..copy_of_letter })
+}
+
+/// Copies a dead letter without the headers that its writer has added. The copy gets the time of sending, because retention
+/// could delete an old record at once.
+fn copy_letter(letter: &ConsumedRecord, origin: Option<&Origin>, target: Target) -> NewRecord {
+    let mut headers = letter.headers.clone();
+    if let Some(origin) = origin {
+        headers.retain(|header| !origin.writer.owns(header));
+    }
+
+    NewRecord {
+        topic: target.topic,
+        partition: target.partition,
+        key: letter.key.clone(),
+        value: letter.value.clone(),
+        headers,
+        timestamp_ms: None,
+    }
+}
+
+/// Returns the record at the position that the headers of a dead letter name.
+fn find_original<'a>(origin: &Origin, originals: &'a Originals) -> Result<&'a ConsumedRecord, Box<Failure>> {
+    let Some((partition, offset)) = position_of_original(origin) else {
+        return Err(Box::new(Failure::new(
+            NOT_FOUND,
+            &*origin.topic,
+            "no header has its partition and offset",
+        )));
+    };
+    originals.at(&partition, offset)
+}
+
+/// Returns the failure of a dead letter without a payload, from the reason why its original cannot be read.
+fn nothing_to_send(reason: Failure) -> Failure {
+    let message =
+        format!("the dead letter has no payload, and the original cannot be read: {}", reason.message);
+    let hint = reason.hint.or_else(|| Some(SKIP_HINT.to_owned()));
+    Failure { message, hint, ..reason }
 }
 
 #[cfg(test)]

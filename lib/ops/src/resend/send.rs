@@ -35,6 +35,14 @@ pub struct Resender {
     plan: ResendPlan,
 }
 
+/// Reason why the remaining records of a partition are not sent.
+enum Interruption {
+    /// The whole run is stopped.
+    Stopped,
+    /// The progress cannot be stored, or someone else has changed it.
+    ProgressNotStored(Box<Failure>),
+}
+
 impl Resender {
     /// Creates a run. `timeout` limits the retries of each record.
     pub fn new(client: &Client, plan: ResendPlan, timeout: Option<Duration>) -> Self {
@@ -58,10 +66,9 @@ impl Resender {
     ) -> Result<(), Error> {
         let mut source =
             Source::new(&self.client, self.plan.partitions.iter().filter_map(read_plan).collect());
-        'source: while let Some((partition, mut letters)) = source.next(&mut self.tally).await? {
+        while let Some((partition, mut letters)) = source.next(&mut self.tally).await? {
             let Some(part) = self.plan.partitions.get(&partition) else { continue };
-            // The plan uses this mark for the records that are selected.
-            letters.retain(|letter| part.selected.mark(letter.record.offset) == Mark::Unconfirmed);
+            letters.retain(|letter| part.is_selected(letter.record.offset));
             let mut routed = self.plan.router.route(letters, &mut self.tally).await?;
 
             // Keep to the targets of the plan: a truncated log can have other records at the same offsets.
@@ -70,28 +77,52 @@ impl Resender {
                 planned_targets.contains_key(&record.as_ref().map(|record| Arc::clone(&record.topic)))
             });
 
-            let mut round = Vec::new();
-            // The pause comes between rounds, because the records of a round are unconfirmed until it ends.
-            // The final `None` ends the last round.
-            for next in routed.into_iter().map(Some).chain([None]) {
-                let record = next.as_ref().and_then(|(_, record)| record.as_ref());
-                let wait = record.map_or(Duration::ZERO, |record| pause(record.size()));
-                let ends_round = next.is_none() || !wait.is_zero();
-                if ends_round {
-                    let due = tokio::time::Instant::now() + wait;
-                    if is_stopped.get() {
-                        return Ok(());
-                    }
-                    if let Err(failure) = self.send_round(&partition, std::mem::take(&mut round)).await {
-                        self.tally.failures.push(*failure);
-                        source.finish(&partition);
-                        continue 'source;
-                    }
-                    tokio::time::sleep_until(due).await;
+            match self.send_in_rounds(&partition, routed, &mut pause, is_stopped).await {
+                Ok(()) => {}
+                Err(Interruption::Stopped) => return Ok(()),
+                Err(Interruption::ProgressNotStored(failure)) => {
+                    self.tally.failures.push(*failure);
+                    source.finish(&partition);
                 }
-                round.extend(next);
             }
         }
+        Ok(())
+    }
+
+    /// Sends records of one partition. A round ends before each pause, because its records are unconfirmed until it ends.
+    async fn send_in_rounds(
+        &mut self,
+        partition: &TopicPartition,
+        routed: Vec<Routed>,
+        pause: &mut impl FnMut(usize) -> Duration,
+        is_stopped: &Cell<bool>,
+    ) -> Result<(), Interruption> {
+        let mut round = Vec::new();
+        for (letter, record) in routed {
+            let wait = record.as_ref().map_or(Duration::ZERO, |record| pause(record.size()));
+            if !wait.is_zero() {
+                self.send_and_wait(partition, std::mem::take(&mut round), wait, is_stopped).await?;
+            }
+            round.push((letter, record));
+        }
+        self.send_and_wait(partition, round, Duration::ZERO, is_stopped).await
+    }
+
+    /// Sends a round unless the run is stopped, and then waits. The time of sending counts as a part of the `wait`.
+    async fn send_and_wait(
+        &mut self,
+        partition: &TopicPartition,
+        round: Vec<Routed>,
+        wait: Duration,
+        is_stopped: &Cell<bool>,
+    ) -> Result<(), Interruption> {
+        let due = tokio::time::Instant::now() + wait;
+        if is_stopped.get() {
+            return Err(Interruption::Stopped);
+        }
+
+        self.send_round(partition, round).await.map_err(Interruption::ProgressNotStored)?;
+        tokio::time::sleep_until(due).await;
         Ok(())
     }
 
@@ -109,7 +140,8 @@ impl Resender {
 
         let store =
             self.plan.group.as_deref().map(|group| ProgressStore { client: &self.client, group, partition });
-        let before = part.progress.clone();
+        // The records are stored as unconfirmed first, so that no later run repeats them if this one is killed.
+        let progress_before = part.progress.clone();
         for (letter, _) in &round {
             part.progress.set(letter.offsets.clone(), Mark::Unconfirmed);
         }
@@ -120,31 +152,38 @@ impl Resender {
 
         let mut deliveries = Vec::new();
         for (letter, record) in round {
-            let target = record.as_ref().map(|record| Arc::clone(&record.topic));
             let delivery = match record {
-                Some(record) => Some(self.producer.send(record).await),
+                Some(record) => Some((Arc::clone(&record.topic), self.producer.send(record).await)),
                 None => None,
             };
-            deliveries.push((letter, target, delivery));
+            deliveries.push((letter, delivery));
         }
 
-        for (letter, target, delivery) in deliveries {
-            let error = match delivery {
-                Some(Ok(delivery)) => delivery.await.err(),
-                Some(Err(error)) => Some(Arc::new(error)),
-                None => None,
-            };
-            // A skipped record has no target and no delivery, and counts as done.
-            let Some((error, target)) = error.zip(target.clone()) else {
+        for (letter, delivery) in deliveries {
+            // A skipped record has no delivery, and counts as done.
+            let Some((target, queued)) = delivery else {
                 part.progress.set(letter.offsets, Mark::Done);
-                *self.tally.records.entry(target).or_default() += 1;
+                *self.tally.records.entry(None).or_default() += 1;
                 continue;
             };
-            // A record that certainly was not written gets its earlier mark back.
-            if !matches!(*error, Error::Unconfirmed(_)) {
-                part.progress.set(letter.offsets, before.mark(letter.record.offset));
+
+            let outcome = match queued {
+                Ok(acknowledgement) => acknowledgement.await,
+                Err(error) => Err(Arc::new(error)),
+            };
+            match outcome {
+                Ok(_) => {
+                    part.progress.set(letter.offsets, Mark::Done);
+                    *self.tally.records.entry(Some(target)).or_default() += 1;
+                }
+                Err(error) => {
+                    let may_be_written = matches!(*error, Error::Unconfirmed(_));
+                    if !may_be_written {
+                        part.progress.set(letter.offsets, progress_before.mark(letter.record.offset));
+                    }
+                    self.tally.fail(&letter.record, rejection(&mut self.plan.router, target, &error));
+                }
             }
-            self.tally.fail(&letter.record, rejection(&mut self.plan.router, target, &error));
         }
 
         match &store {
