@@ -28,15 +28,7 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
 
     warn_of_consequences(&changes, state, review);
     check_offline_partitions(&changes, state, review);
-
-    let min_isr_changes = changes.iter().filter(|change| change.key == MIN_ISR);
-    let affected: Vec<String> =
-        min_isr_changes.flat_map(|change| predict::topics_of(change, &state.facts)).collect();
-    judge::warn_of_unknown(affected.iter().map(String::as_str), &state.facts, review);
-    let hidden = format!(
-        "topics that this user may not describe get the new {MIN_ISR} too, and may stop taking writes"
-    );
-    review.warn((state.hides_topics && changes.iter().any(|change| change.key == MIN_ISR)).then_some(hidden));
+    warn_of_unknown_min_isr_effects(&changes, state, review);
 
     let mut targets: Vec<String> = changes.iter().map(|change| name(&change.target)).collect();
     targets.dedup();
@@ -52,6 +44,20 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
         effects: changes.iter().filter_map(|change| side_effect(change, name, state)).collect(),
         targets,
         partitions: 0,
+    }
+}
+
+/// Warns of the topics for which the effect of a new `min.insync.replicas` cannot be predicted.
+fn warn_of_unknown_min_isr_effects(changes: &[&KeyChange], state: &State, review: &mut Review) {
+    let min_isr_changes = changes.iter().filter(|change| change.key == MIN_ISR);
+    let affected: Vec<String> =
+        min_isr_changes.flat_map(|change| predict::topics_of(change, &state.facts)).collect();
+    judge::warn_of_unknown(affected.iter().map(String::as_str), &state.facts, review);
+
+    if state.hides_topics && changes.iter().any(|change| change.key == MIN_ISR) {
+        review.warn([format!(
+            "topics that this user may not describe get the new {MIN_ISR} too, and may stop taking writes"
+        )]);
     }
 }
 
@@ -100,41 +106,54 @@ fn consequences(change: &KeyChange, state: &State) -> BTreeSet<(Risk, &'static s
 /// Adds one warning for each config and consequence, the losses first, with the number of records if the state has it.
 /// Also raises the risk of the review.
 fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Review) {
-    let mut targets_by_consequence: BTreeMap<_, Vec<&ConfigTarget>> = BTreeMap::new();
+    let mut targets_by_consequence: BTreeMap<Consequence<'_>, Vec<&ConfigTarget>> = BTreeMap::new();
     for change in changes {
-        for (risk, consequence) in consequences(change, state) {
+        for (risk, text) in consequences(change, state) {
             review.raise(risk);
-            // `false` sorts first, and so do the losses.
-            let is_harmless = risk != Risk::Lossy;
-            targets_by_consequence
-                .entry((is_harmless, change.key.as_str(), consequence))
-                .or_default()
-                .push(&change.target);
+            let consequence = Consequence { keeps_data: risk != Risk::Lossy, config: &change.key, text };
+            targets_by_consequence.entry(consequence).or_default().push(&change.target);
         }
     }
 
-    review.warn(targets_by_consequence.into_iter().map(|((is_harmless, key, consequence), targets)| {
-        let subject = match targets.as_slice() {
+    review.warn(
+        targets_by_consequence.iter().map(|(consequence, targets)| consequence.warning(targets, state)),
+    );
+}
+
+/// Consequence of a change to a config. Losses sort first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Consequence<'a> {
+    keeps_data: bool,
+    config: &'a str,
+    text: &'a str,
+}
+
+impl Consequence<'_> {
+    fn warning(&self, targets: &[&ConfigTarget], state: &State) -> Warning {
+        let subject = match targets {
             [one] => one.to_string(),
             many => counted(many.len(), "resource"),
         };
-        let expiring = |target: &&ConfigTarget| match target {
-            ConfigTarget::Topic(name) if key == "retention.ms" => state.expiring_records.get(name).copied(),
-            _ => None,
-        };
-        let expiring_records = targets.iter().map(expiring).sum::<Option<i64>>();
-
-        let text = format!(
-            "{key} of {subject}: {consequence}{}",
-            expiring_records.map_or(String::new(), |count| format!(" ({count} at present)"))
-        );
-        // The key omits the count, which changes by itself. A saved plan may lack a predicted warning, but not a loss.
-        if is_harmless {
-            Warning::predicted_as(&format!("{key}: {consequence}"), text)
-        } else {
-            Warning::keyed(text, format!("{key}: {consequence}"))
+        let mut message = format!("{} of {subject}: {}", self.config, self.text);
+        if self.config == "retention.ms"
+            && let Some(count) = count_expiring_records(targets, state)
+        {
+            message.push_str(&format!(" ({count} at present)"));
         }
-    }));
+
+        // The key omits the count, which changes by itself. A saved plan may lack a predicted warning, but not a loss.
+        let key = format!("{}: {}", self.config, self.text);
+        if self.keeps_data { Warning::predicted_as(&key, message) } else { Warning::keyed(message, key) }
+    }
+}
+
+/// Returns the number of records that a shorter retention deletes, if it is known for all targets.
+fn count_expiring_records(targets: &[&ConfigTarget], state: &State) -> Option<i64> {
+    let count = |target: &&ConfigTarget| match target {
+        ConfigTarget::Topic(name) => state.expiring_records.get(name).copied(),
+        _ => None,
+    };
+    targets.iter().map(count).sum()
 }
 
 fn row(change: &KeyChange, name: TargetName) -> String {

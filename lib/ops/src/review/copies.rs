@@ -86,73 +86,108 @@ fn replaces_timestamps(topic: &CopiedTopic) -> bool {
 
 /// Describes how the target would change, reject or delete the copied records.
 fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
-    let CopiedTopic { name, source_configs: source, target_configs: target, .. } = topic;
+    let CopiedTopic { name, target_configs, .. } = topic;
     let mut losses = Vec::new();
-    let mut add = |text: String, key: &str, safe_value: &str| {
-        losses.push(format!("{name} {text} ({key}={}); {key}={safe_value} prevents that", target[key]));
-    };
-
-    // Returns the limits of the target and of the source, if that of the target is lower.
-    let lower_in_target =
-        |key| limit(target, key).zip(limit(source, key)).filter(|(own, of_source)| own < of_source);
-    // Returns the timestamp of the oldest record, if it is older than this limit of the target allows.
-    let too_old_for = |key| {
-        topic.oldest_ms.filter(|ms| limit(target, key).is_some_and(|most| now_ms.saturating_sub(*ms) > most))
-    };
-
-    let replaces_times = replaces_timestamps(topic);
-    if replaces_times {
-        add(
-            "replaces the timestamps with the time of the copy".to_owned(),
-            "message.timestamp.type",
-            "CreateTime",
-        );
-    } else if let Some((key, ms)) = AGE_LIMITS.into_iter().find_map(|key| Some((key, too_old_for(key)?))) {
-        add(format!("rejects old records, such as those from {}", show_time(ms)), key, &i64::MAX.to_string());
-    }
-
-    let may_delete = has_policy(target, "delete") != Some(false);
+    losses.extend(loss_by_timestamps(topic, now_ms));
+    let may_delete = has_policy(target_configs, "delete") != Some(false);
     if may_delete {
-        let had_no_retention = has_policy(source, "delete") == Some(false);
-        let has_retention = limit(target, "retention.ms").is_some_and(|own| own < i64::MAX);
-        if !replaces_times && let Some(ms) = too_old_for("retention.ms") {
-            let text = format!("will soon delete old records, such as those from {}", show_time(ms));
-            add(text, "retention.ms", "-1");
-        } else if has_retention && (had_no_retention || lower_in_target("retention.ms").is_some()) {
-            add("deletes records earlier than the source".to_owned(), "retention.ms", "-1");
-        }
-
-        let too_small =
-            limit(target, "retention.bytes").zip(topic.restored_bytes).filter(|(own, size)| own < size);
-        if let Some((own, _)) = lower_in_target("retention.bytes").or(too_small) {
-            let size = human_bytes(own.unsigned_abs());
-            let other = if too_small.is_some() { "archive has" } else { "source" };
-            add(format!("keeps only {size} per partition, less than the {other}"), "retention.bytes", "-1");
-        }
+        losses.extend(loss_by_retention_time(topic, now_ms));
+        losses.extend(loss_by_retention_size(topic));
     }
+    losses.extend(loss_by_compaction(topic));
+    losses.extend(loss_by_message_size(topic));
 
-    if has_policy(target, "compact") == Some(true) && has_policy(source, "compact") == Some(false) {
-        add(
-            "keeps only the newest record of each key, unlike the source".to_owned(),
-            "cleanup.policy",
-            "delete",
-        );
-    }
-    if let Some((_, of_source)) = lower_in_target("max.message.bytes") {
-        add(
-            "rejects large records that the source accepts".to_owned(),
-            "max.message.bytes",
-            &of_source.to_string(),
-        );
-    }
-
+    let describe = |Loss { effect, key, safe_value }: Loss| {
+        format!("{name} {effect} ({key}={}); {key}={safe_value} prevents that", target_configs[key])
+    };
+    let mut warnings: Vec<String> = losses.into_iter().map(describe).collect();
     // Every topic has this config, so it is missing only if the configs could not be read.
-    if !target.contains_key("retention.ms") {
-        losses.push(format!(
+    if !target_configs.contains_key("retention.ms") {
+        warnings.push(format!(
             "cannot read the configs of {name} in the target, which may change or delete the records"
         ));
     }
-    losses
+    warnings
+}
+
+/// Effect of a config of the target on the copied records, with the value that prevents it.
+struct Loss {
+    effect: String,
+    key: &'static str,
+    safe_value: String,
+}
+
+impl Loss {
+    fn new(effect: impl Into<String>, key: &'static str, safe_value: impl ToString) -> Self {
+        Self { effect: effect.into(), key, safe_value: safe_value.to_string() }
+    }
+}
+
+fn loss_by_timestamps(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
+    if replaces_timestamps(topic) {
+        let effect = "replaces the timestamps with the time of the copy";
+        return Some(Loss::new(effect, "message.timestamp.type", "CreateTime"));
+    }
+
+    let oldest_ms = topic.oldest_ms?;
+    let key = AGE_LIMITS
+        .into_iter()
+        .find(|key| is_exceeded_in_target(topic, key, now_ms.saturating_sub(oldest_ms)))?;
+    Some(Loss::new(
+        format!("rejects old records, such as those from {}", show_time(oldest_ms)),
+        key,
+        i64::MAX,
+    ))
+}
+
+fn loss_by_retention_time(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
+    let key = "retention.ms";
+    if !replaces_timestamps(topic)
+        && let Some(oldest_ms) = topic.oldest_ms
+        && is_exceeded_in_target(topic, key, now_ms.saturating_sub(oldest_ms))
+    {
+        let effect = format!("will soon delete old records, such as those from {}", show_time(oldest_ms));
+        return Some(Loss::new(effect, key, "-1"));
+    }
+
+    let target_ms = limit(&topic.target_configs, key)?;
+    let source_never_deletes = has_policy(&topic.source_configs, "delete") == Some(false);
+    let source_ms = if source_never_deletes { i64::MAX } else { limit(&topic.source_configs, key)? };
+    (target_ms < source_ms).then(|| Loss::new("deletes records earlier than the source", key, "-1"))
+}
+
+fn loss_by_retention_size(topic: &CopiedTopic) -> Option<Loss> {
+    let key = "retention.bytes";
+    let target_bytes = limit(&topic.target_configs, key)?;
+    let larger = if topic.restored_bytes.is_some_and(|bytes| target_bytes < bytes) {
+        "archive has"
+    } else if limit(&topic.source_configs, key).is_some_and(|bytes| target_bytes < bytes) {
+        "source"
+    } else {
+        return None;
+    };
+
+    let size = human_bytes(target_bytes.unsigned_abs());
+    Some(Loss::new(format!("keeps only {size} per partition, less than the {larger}"), key, "-1"))
+}
+
+fn loss_by_compaction(topic: &CopiedTopic) -> Option<Loss> {
+    let only_target_compacts = has_policy(&topic.target_configs, "compact") == Some(true)
+        && has_policy(&topic.source_configs, "compact") == Some(false);
+    let effect = "keeps only the newest record of each key, unlike the source";
+    only_target_compacts.then(|| Loss::new(effect, "cleanup.policy", "delete"))
+}
+
+fn loss_by_message_size(topic: &CopiedTopic) -> Option<Loss> {
+    let key = "max.message.bytes";
+    let source_bytes = limit(&topic.source_configs, key)?;
+    is_exceeded_in_target(topic, key, source_bytes)
+        .then(|| Loss::new("rejects large records that the source accepts", key, source_bytes))
+}
+
+/// Returns true if the target is known to have a limit below this value.
+fn is_exceeded_in_target(topic: &CopiedTopic, key: &str, value: i64) -> bool {
+    limit(&topic.target_configs, key).is_some_and(|max| value > max)
 }
 
 #[cfg(test)]

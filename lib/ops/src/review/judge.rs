@@ -18,7 +18,8 @@ use super::verdict::{PredictedPartition, Review, Risk, Warning};
 use super::{predict, wait};
 
 /// Checks whose findings in existing topics the steps report themselves, because they need a confirmation.
-const OF_STEPS: [CheckId; 3] = [CheckId::Offline, CheckId::UnderMinIsr, CheckId::UncleanElectionEnabled];
+const REPORTED_BY_STEPS: [CheckId; 3] =
+    [CheckId::Offline, CheckId::UnderMinIsr, CheckId::UncleanElectionEnabled];
 
 /// Checks for the degrees of one problem, the worst first.
 const DEGREES: [CheckId; 4] =
@@ -189,43 +190,50 @@ fn new_causes(before: &Facts, after: &Facts) -> Vec<Cause> {
 
 /// Returns the new warnings and errors of each check that these causes do not explain, those of the user's topics first.
 fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<CheckId, Vec<Finding>> {
-    let all: Vec<_> = checks::checks().filter(|check| check.severity >= Severity::Warning).collect();
-    let known: BTreeSet<_> =
-        checks::run(before, &all).into_iter().map(|old| (old.check.id, old.symptom.subject)).collect();
+    let serious_checks: Vec<_> =
+        checks::checks().filter(|check| check.severity >= Severity::Warning).collect();
+    let found_before: BTreeSet<_> = checks::run(before, &serious_checks)
+        .into_iter()
+        .map(|old| (old.check.id, old.symptom.subject))
+        .collect();
 
-    let mut findings = checks::run(after, &all);
-    findings.sort_by_key(
-        |finding| matches!(&finding.symptom.subject, Target::Topic(name) if name.starts_with("__")),
-    );
+    let mut findings = checks::run(after, &serious_checks);
+    let is_internal_topic =
+        |subject: &Target| matches!(subject, Target::Topic(name) if name.starts_with("__"));
+    findings.sort_by_key(|finding| is_internal_topic(&finding.symptom.subject));
 
-    let mut seen = BTreeSet::new();
+    let mut evidence_of_new_topics = BTreeSet::new();
     let mut by_check = BTreeMap::<_, Vec<_>>::new();
     for finding in findings {
         let id = finding.check.id;
         let subject = &finding.symptom.subject;
-        let was_found = |id| known.contains(&(id, subject.clone()));
-        // `DEGREES` lists the worst first. A problem that only gets milder is not new.
-        let was_worse =
-            DEGREES.contains(&id) && DEGREES.into_iter().take_while(|worse| *worse != id).any(was_found);
-        if was_found(id) || was_worse {
+        let was_found = |id: CheckId| found_before.contains(&(id, subject.clone()));
+        // A problem that only gets milder is not new.
+        let is_old = was_found(id) || worse_degrees(id).iter().copied().any(was_found);
+        if is_old || causes.iter().any(|cause| cause.explains(id, subject)) {
             continue;
         }
 
-        let existed = match subject {
-            Target::Topic(name) => predict::topic(before, name).is_some(),
-            _ => true,
+        let is_new_topic = matches!(subject, Target::Topic(name) if predict::topic(before, name).is_none());
+        let is_reported_already = if is_new_topic {
+            // Several checks can make the same observation about a new topic.
+            !evidence_of_new_topics.insert((subject.clone(), finding.symptom.evidence.clone()))
+        } else {
+            REPORTED_BY_STEPS.contains(&id)
         };
-        let is_reported_by_step = existed && OF_STEPS.contains(&id);
-        if is_reported_by_step || causes.iter().any(|cause| cause.explains(id, subject)) {
-            continue;
-        }
-
-        // Several checks can make the same observation about a new topic.
-        if existed || seen.insert((subject.clone(), finding.symptom.evidence.clone())) {
+        if !is_reported_already {
             by_check.entry(id).or_default().push(finding);
         }
     }
     by_check
+}
+
+/// Returns the checks that find a worse degree of the same problem.
+fn worse_degrees(check: CheckId) -> &'static [CheckId] {
+    match DEGREES.iter().position(|degree| *degree == check) {
+        Some(index) => &DEGREES[..index],
+        None => &[],
+    }
 }
 
 /// Returns the existing partitions that end with other replicas, another leader or another minimum.

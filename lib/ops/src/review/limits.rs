@@ -49,31 +49,21 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
 
     let before = change.before.as_deref();
     let after = change.after.as_deref();
-    let setting = |key: &str| limit(topic.get(key).map(|setting| setting.value.as_str()));
-    let is_lower = limit(before).zip(limit(after)).is_some_and(|(before, after)| after < before);
-    // Brokers reject text that is no number, but Java reads the digits of all scripts.
-    let may_be_lower = is_lower
-        || after.is_none_or(|text| !text.is_ascii())
-        || before.is_none() && limit(after) != Some(i64::MAX);
-
-    let has_policy =
-        |list: Option<&str>, policy: &str| list.map(|list| list_items(list).any(|item| item == policy));
-    let may_add =
-        |policy: &str| has_policy(before, policy) != Some(true) && has_policy(after, policy) != Some(false);
-    let keeps_all = [setting("retention.ms"), setting("retention.bytes")] == [Some(i64::MAX); 2];
-    let exceeds_segment = setting("max.message.bytes")
-        .zip(setting("segment.bytes"))
-        .is_some_and(|(batch, segment)| batch - LOG_OVERHEAD > segment);
+    let is_lower = is_lower_limit(before, after);
 
     let sooner = "compacted topics will lose the old values of their keys sooner";
     let loss = |text| vec![(Risk::Lossy, text)];
     let warning = |text| vec![(Risk::Careful, text)];
     match key {
-        "retention.ms" | "retention.bytes" | "delete.retention.ms" if may_be_lower => loss(DELETES),
-        "cleanup.policy" if may_add("compact") => {
+        "retention.ms" | "retention.bytes" | "delete.retention.ms" if may_be_lower_limit(before, after) => {
+            loss(DELETES)
+        }
+        "cleanup.policy" if may_add_policy("compact", before, after) => {
             [loss(DELETES), warning("new records without a key will be rejected")].concat()
         }
-        "cleanup.policy" if may_add("delete") && !keeps_all => loss(DELETES),
+        "cleanup.policy" if may_add_policy("delete", before, after) && !has_unlimited_retention(topic) => {
+            loss(DELETES)
+        }
         "min.compaction.lag.ms" if is_lower => loss(sooner),
         "max.compaction.lag.ms" if is_lower => warning(sooner),
         "remote.storage.enable" if before == Some("true") && after != before => {
@@ -86,7 +76,7 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
             loss("acknowledged records may be lost if a leader fails")
         }
         "max.message.bytes" if is_lower => warning("larger record batches will be rejected"),
-        "max.message.bytes" | "segment.bytes" if exceeds_segment => warning(
+        "max.message.bytes" | "segment.bytes" if allows_batch_above_segment(topic) => warning(
             "batches above segment.bytes will be rejected despite max.message.bytes, and new replicas cannot copy them",
         ),
         "segment.ms" if is_lower && limit(after) < Some(10_000) => {
@@ -101,6 +91,43 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
         }
         _ => Vec::new(),
     }
+}
+
+/// Returns true if both values are known, and the new limit is lower.
+fn is_lower_limit(before: Option<&str>, after: Option<&str>) -> bool {
+    limit(before).zip(limit(after)).is_some_and(|(before, after)| after < before)
+}
+
+/// Returns true if the new limit is lower, or if an unknown value leaves that open.
+fn may_be_lower_limit(before: Option<&str>, after: Option<&str>) -> bool {
+    // Brokers reject ASCII text that is no number. Other text may be a number, because Java reads the digits of all scripts.
+    let is_after_unknown = after.is_none_or(|text| !text.is_ascii());
+    if is_after_unknown {
+        return true;
+    }
+
+    let is_after_unlimited = limit(after) == Some(i64::MAX);
+    if before.is_none() { !is_after_unlimited } else { is_lower_limit(before, after) }
+}
+
+/// Returns true unless the old list of cleanup policies is known to have a policy, or the new one to lack it.
+fn may_add_policy(policy: &str, before: Option<&str>, after: Option<&str>) -> bool {
+    let has_policy = |list: &str| list_items(list).any(|item| item == policy);
+    !before.is_some_and(has_policy) && after.is_none_or(has_policy)
+}
+
+fn has_unlimited_retention(topic: &Settings) -> bool {
+    limit_of(topic, "retention.ms") == Some(i64::MAX) && limit_of(topic, "retention.bytes") == Some(i64::MAX)
+}
+
+/// Returns true if `max.message.bytes` allows a batch that does not fit into a segment.
+fn allows_batch_above_segment(topic: &Settings) -> bool {
+    let sizes = limit_of(topic, "max.message.bytes").zip(limit_of(topic, "segment.bytes"));
+    sizes.is_some_and(|(batch, segment)| batch - LOG_OVERHEAD > segment)
+}
+
+fn limit_of(topic: &Settings, key: &str) -> Option<i64> {
+    parse_limit(&topic.get(key)?.value)
 }
 
 /// Returns the consequence of a broker config for connections.

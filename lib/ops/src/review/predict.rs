@@ -237,18 +237,7 @@ pub fn create_topic(facts: &mut Facts, new: &NewTopic, defaults: &Settings) {
     let Err(index) = position(facts, &new.name) else { return };
     let mut assignments = new.assignments.clone();
     if assignments.is_empty() {
-        // Brokers that run come first. Kafka uses fenced ones only if there are too few others.
-        let mut racks = BTreeSet::new();
-        let mut brokers = Vec::new();
-        for broker in facts.in_service() {
-            // The first broker of each rack sorts before all others.
-            let repeats_rack = !racks.insert(&broker.rack);
-            brokers.push((repeats_rack, broker.id));
-        }
-        brokers.sort_unstable();
-        let fenced = facts.brokers.iter().map(|broker| broker.id).filter(|id| !is_live(facts, *id));
-        let candidates: Vec<NodeId> = brokers.into_iter().map(|(_, id)| id).chain(fenced).collect();
-
+        let candidates = placement_order(facts);
         let Some(chosen) = replication_factor(new, defaults).and_then(|factor| candidates.get(..factor))
         else {
             return;
@@ -268,6 +257,26 @@ pub fn create_topic(facts: &mut Facts, new: &NewTopic, defaults: &Settings) {
         Topic { name: new.name.clone(), id: None, is_internal: false, partitions: Vec::new() },
     );
     add_partitions(facts, &new.name, &assignments);
+}
+
+/// Returns the brokers in the order in which a new partition uses them: one of each rack, and then the others that run.
+/// Kafka uses fenced ones only if there are too few others.
+fn placement_order(facts: &Facts) -> Vec<NodeId> {
+    let mut racks = BTreeSet::new();
+    let mut first_of_rack = Vec::new();
+    let mut others = Vec::new();
+    for broker in facts.in_service() {
+        if racks.insert(&broker.rack) {
+            first_of_rack.push(broker.id);
+        } else {
+            others.push(broker.id);
+        }
+    }
+    first_of_rack.sort_unstable();
+    others.sort_unstable();
+
+    let fenced = facts.brokers.iter().map(|broker| broker.id).filter(|id| !is_live(facts, *id));
+    first_of_rack.into_iter().chain(others).chain(fenced).collect()
 }
 
 /// Adds partitions on these brokers to a topic.

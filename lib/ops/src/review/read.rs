@@ -272,20 +272,7 @@ async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) 
 
 /// Counts the records that are older than the shorter `retention.ms` of their topics. Unknown topics are left out.
 async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<String, i64> {
-    let now_ms = Timestamp::now().as_millisecond();
-
-    // A change of `retention.ms` has a consequence only if it may lower the value.
-    let shorter = changes.iter().filter(|change| {
-        change.key == "retention.ms" && !limits::of_topic(change, &Settings::new()).is_empty()
-    });
-    let cutoffs_ms: BTreeMap<&str, i64> = shorter
-        .filter_map(|change| match (&change.target, change.after.as_ref()?.parse::<i64>()) {
-            (ConfigTarget::Topic(name), Ok(retention_ms)) => {
-                Some((name.as_str(), now_ms.saturating_sub(retention_ms).max(0)))
-            }
-            _ => None,
-        })
-        .collect();
+    let cutoffs_ms = retention_cutoffs_ms(changes, Timestamp::now().as_millisecond());
     if cutoffs_ms.is_empty() {
         return BTreeMap::new();
     }
@@ -295,19 +282,38 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
     let partitions = measure::all_partitions(topics.values());
     let at_cutoff = |name: &TopicPartition| (name.clone(), OffsetSpec::Timestamp(cutoffs_ms[&*name.topic]));
     let wanted: Vec<_> = partitions.iter().map(at_cutoff).collect();
-    let (ends, kept) = tokio::join!(
+    let (bounds, first_after_cutoff) = tokio::join!(
         Ends::of(client, &partitions),
         client.offsets_now(&wanted, IsolationLevel::ReadUncommitted)
     );
 
     let count_expiring = |name: TopicPartition| {
+        let start = *bounds.starts.get(&name)?;
+        let found = first_after_cutoff.get(&name)?.as_ref().ok()?;
         // Without a record after the cutoff, all records up to the end expire.
-        let first_kept = kept.get(&name)?.as_ref().ok()?.offset.or(ends.ends.get(&name).copied())?;
-        Some((first_kept - *ends.starts.get(&name)?).max(0))
+        let first_kept = found.offset.or(bounds.ends.get(&name).copied())?;
+        Some((first_kept - start).max(0))
     };
     let count =
         |topic: &Topic| measure::all_partitions([topic]).into_iter().map(count_expiring).sum::<Option<i64>>();
     topics.values().filter_map(|topic| Some((topic.name.clone(), count(topic)?))).collect()
+}
+
+/// Returns the time before which records expire, for each topic whose `retention.ms` may become shorter.
+fn retention_cutoffs_ms(changes: &[KeyChange], now_ms: i64) -> BTreeMap<&str, i64> {
+    let mut cutoffs_ms = BTreeMap::new();
+    for change in changes.iter().filter(|change| change.key == "retention.ms") {
+        // A change of `retention.ms` has a consequence only if it may lower the value.
+        let may_be_shorter = !limits::of_topic(change, &Settings::new()).is_empty();
+        if may_be_shorter
+            && let ConfigTarget::Topic(name) = &change.target
+            && let Some(after) = &change.after
+            && let Ok(retention_ms) = after.parse::<i64>()
+        {
+            cutoffs_ms.insert(name.as_str(), now_ms.saturating_sub(retention_ms).max(0));
+        }
+    }
+    cutoffs_ms
 }
 
 /// Reads the ACLs and the rights of this user, if the changes can take access away.
@@ -372,12 +378,8 @@ pub fn caller(client: &Client) -> Caller {
     match (security.protocol(), sasl.mechanism.as_deref()) {
         // The principal of a certificate depends on `ssl.principal.mapping.rules`.
         (SecurityProtocol::Ssl, _) if security.tls().key.is_some() => {
-            let certificate =
-                identity(security.tls()).ok().flatten().and_then(|own| own.chain.into_iter().next());
-            let common_name =
-                certificate.as_ref().and_then(CertificateView::of).and_then(|view| view.common_name);
-            let names = certificate.as_ref().and_then(distinguished_name).into_iter().chain(common_name);
-            caller.likely_principals = names.map(|name| as_principal(&name)).collect();
+            caller.likely_principals =
+                certificate_names(client).iter().map(|name| as_principal(name)).collect();
         }
         (SecurityProtocol::Plaintext | SecurityProtocol::Ssl, _) => {
             caller.principal = Some(as_principal("ANONYMOUS"))
@@ -391,14 +393,33 @@ pub fn caller(client: &Client) -> Caller {
         }
         // With OAuth and Kerberos, the broker derives the principal, so these names are guesses.
         _ => {
-            let names = sasl.oauth.client_id.iter().chain(&sasl.oauth.unsecured_subject);
-            // Kafka's default rule keeps the first part of a Kerberos principal.
-            let kerberos =
-                client.options().kerberos().and_then(|own| own.principal()?.split(['/', '@']).next());
-            let names =
-                names.map(String::as_str).chain(sasl.oauth.strimzi.get("oauth.client.id")).chain(kerberos);
-            caller.likely_principals = names.map(as_principal).collect();
+            caller.likely_principals =
+                oauth_and_kerberos_names(client).into_iter().map(as_principal).collect()
         }
     }
     caller
+}
+
+/// Returns the distinguished name and the common name of the client's certificate, as far as they can be read.
+fn certificate_names(client: &Client) -> Vec<String> {
+    let Ok(Some(identity)) = identity(client.options().security.tls()) else { return Vec::new() };
+    let Some(certificate) = identity.chain.first() else { return Vec::new() };
+
+    let common_name = CertificateView::of(certificate).and_then(|view| view.common_name);
+    distinguished_name(certificate).into_iter().chain(common_name).collect()
+}
+
+/// Returns the names in the options of OAuth and Kerberos from which a broker may derive the principal.
+fn oauth_and_kerberos_names(client: &Client) -> Vec<&str> {
+    let oauth = &client.options().security.sasl().oauth;
+    let mut names = Vec::new();
+    names.extend(oauth.client_id.as_deref());
+    names.extend(oauth.unsecured_subject.as_deref());
+    names.extend(oauth.strimzi.get("oauth.client.id"));
+
+    if let Some(principal) = client.options().kerberos().and_then(|kerberos| kerberos.principal()) {
+        // Kafka's default rule keeps the first part of a Kerberos principal.
+        names.extend(principal.split(['/', '@']).next());
+    }
+    names
 }

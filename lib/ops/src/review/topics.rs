@@ -66,30 +66,29 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
     let mut warnings = Vec::new();
     for PartitionIncrease { topic: name, before, after, assignments, .. } in increases {
         predict::add_partitions(&mut state.facts, name, assignments);
-        let policy = state.facts.topic_configs.get(name).and_then(|settings| settings.get("cleanup.policy"));
         step.targets.push(name.clone());
         step.rows.push(format!("{name}: from {before} to {}", counted(*after, "partition")));
-        match (predict::topic(&state.facts, name), application_of(name)) {
-            (Some(topic), _) if topic.is_internal => {
-                step.risk = Risk::Lossy;
-                warnings.push(format!("{name}: {COORDINATORS_MOVE}"));
-            }
-            (_, Some(application)) => {
-                warnings.push(format!(
-                    "{name}: {application} may depend on the number of partitions of its internal topic"
-                ));
-            }
-            _ if policy.is_some_and(|policy| policy.value.contains("compact")) => {
-                warnings.push(format!(
-                    "{name}: the topic is compacted: old values of keys that move are never removed"
-                ));
-            }
-            _ => {}
+
+        let is_internal = predict::topic(&state.facts, name).is_some_and(|topic| topic.is_internal);
+        let policy = state.facts.topic_configs.get(name).and_then(|settings| settings.get("cleanup.policy"));
+        if is_internal {
+            step.risk = Risk::Lossy;
+            warnings.push(format!("{name}: {COORDINATORS_MOVE}"));
+        } else if let Some(application) = application_of(name) {
+            warnings.push(format!(
+                "{name}: {application} may depend on the number of partitions of its internal topic"
+            ));
+        } else if policy.is_some_and(|policy| policy.value.contains("compact")) {
+            warnings.push(format!(
+                "{name}: the topic is compacted: old values of keys that move are never removed"
+            ));
         }
     }
 
-    step.effects.extend(increases.first().map(|_| "this cannot be undone".to_owned()));
-    review.warn(increases.first().map(|_| KEYS_MOVE.to_owned()));
+    if !increases.is_empty() {
+        step.effects.push("this cannot be undone".to_owned());
+        review.warn([KEYS_MOVE.to_owned()]);
+    }
     review.warn(warnings);
     review.warn(state.readers.iter().map(|reader| {
         Warning::predicted(format!(
