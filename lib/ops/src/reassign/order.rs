@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::{Election, Reassignments, TopicPartition};
-use kr_client::cluster_view::Topic;
+use kr_client::cluster_view::{Partition, Topic};
 use kr_health::partition::most_complete;
 use kr_wire::ids::NodeId;
 
@@ -66,31 +66,40 @@ pub fn demote(
         }
 
         let name = TopicPartition::new(topic.name.as_str(), partition.id);
-        let candidates = partition
-            .isr
-            .iter()
-            .copied()
-            .filter(|id| !brokers.contains(id) && !partition.offline.contains(id));
-        // The current leader, and then the preferred one, take precedence over the number of leaderships.
-        let next = candidates.min_by_key(|id| {
-            (partition.leader != Some(*id), preferred != Some(id), leaderships.get(id).copied(), *id)
-        });
-        let is_moving = reassignments.of(&topic.name, partition.id).is_some();
-        let next = match next {
-            Some(next) if !is_moving => next,
-            _ => {
-                let reason = if is_moving { "it is being reassigned" } else { "no other replica is in sync" };
-                let message = format!("{name} keeps its leader: {reason}");
-                report.failures.push(Failure::new("NOT_DEMOTED", name.to_string(), message));
-                continue;
-            }
+        let failure = |reason: &str| {
+            Failure::new("NOT_DEMOTED", name.to_string(), format!("{name} keeps its leader: {reason}"))
+        };
+        if reassignments.of(&topic.name, partition.id).is_some() {
+            report.failures.push(failure("it is being reassigned"));
+            continue;
+        }
+        let Some(next) = next_leader(partition, brokers, &leaderships) else {
+            report.failures.push(failure("no other replica is in sync"));
+            continue;
         };
 
         *leaderships.entry(next).or_default() += usize::from(partition.leader != Some(next));
+        // `false` sorts first, so the next leader comes first, and the demoted brokers last.
         let mut to = partition.replicas.clone();
         to.sort_by_key(|id| (*id != next, brokers.contains(id)));
         let reorder = Move { partition: name, from: partition.replicas.clone(), to, bytes: Some(0) };
         report.items.push((reorder, partition.leader));
     }
     report
+}
+
+/// Chooses among the in-sync replicas that are not on `demoted` brokers: the current leader, or else the preferred one, or
+/// else the one with the fewest leaderships.
+fn next_leader(
+    partition: &Partition,
+    demoted: &[NodeId],
+    leaderships: &BTreeMap<NodeId, usize>,
+) -> Option<NodeId> {
+    let candidates =
+        partition.isr.iter().copied().filter(|id| !demoted.contains(id) && !partition.offline.contains(id));
+    candidates.min_by_key(|id| {
+        let is_leader = partition.leader == Some(*id);
+        let is_preferred = partition.replicas.first() == Some(id);
+        (!is_leader, !is_preferred, leaderships.get(id).copied(), *id)
+    })
 }

@@ -66,40 +66,8 @@ pub async fn progress(
     client: &Client,
     under_way: &BTreeMap<TopicPartition, Reassignment>,
 ) -> (Vec<MoveProgress>, Vec<Failure>) {
-    let mut brokers: Vec<NodeId> = under_way.values().flat_map(|moving| moving.replicas.clone()).collect();
-    brokers.sort();
-    brokers.dedup();
-    let mut topics: Vec<String> = under_way.keys().map(|name| name.topic.to_string()).collect();
-    topics.dedup();
-
     let profile = client.profile().await;
-    let mut silent = Vec::new();
-    let mut failures = Vec::new();
-    let mut sizes: BTreeMap<(NodeId, TopicPartition), LogDirReplica> = BTreeMap::new();
-    let names: Vec<&str> = topics.iter().map(String::as_str).collect();
-
-    // The client requests sizes only for the partitions that it knows, so it describes the topics first.
-    if !names.is_empty() && client.describe_topics(&names).await.is_ok() {
-        for (broker, dirs) in client.describe_log_dirs(&brokers, Some(&topics)).await {
-            match dirs {
-                Ok(dirs) => sizes.extend(
-                    dirs.into_iter()
-                        .flat_map(|dir| dir.replicas)
-                        .filter(|replica| !replica.is_future)
-                        .map(|replica| ((broker, replica.partition.clone()), replica)),
-                ),
-                Err(Error::Unsupported { .. }) => {}
-                Err(error) => {
-                    // A broker that denies the request has answered.
-                    let is_denied = error.required_right().is_some();
-                    if !is_denied {
-                        silent.push(broker);
-                    }
-                    failures.push(Failure::of(format!("broker {broker}"), &error));
-                }
-            }
-        }
-    }
+    let ReplicaSizes { sizes, silent, failures } = ReplicaSizes::read(client, under_way).await;
 
     let row = |(name, moving): (&TopicPartition, &Reassignment)| {
         let bytes = |node: &NodeId| {
@@ -122,6 +90,55 @@ pub async fn progress(
         }
     };
     (under_way.iter().map(row).collect(), failures)
+}
+
+/// Sizes of the replicas of moving partitions.
+#[derive(Default)]
+struct ReplicaSizes {
+    sizes: BTreeMap<(NodeId, TopicPartition), LogDirReplica>,
+    /// Brokers that did not answer.
+    silent: Vec<NodeId>,
+    /// Failures of those brokers, and of the ones that denied the request.
+    failures: Vec<Failure>,
+}
+
+impl ReplicaSizes {
+    async fn read(client: &Client, under_way: &BTreeMap<TopicPartition, Reassignment>) -> Self {
+        let mut brokers: Vec<NodeId> =
+            under_way.values().flat_map(|moving| moving.replicas.clone()).collect();
+        brokers.sort();
+        brokers.dedup();
+        let mut topics: Vec<String> = under_way.keys().map(|name| name.topic.to_string()).collect();
+        topics.dedup();
+
+        // The client requests sizes only for the partitions that it knows, so it describes the topics first.
+        let names: Vec<&str> = topics.iter().map(String::as_str).collect();
+        if names.is_empty() || client.describe_topics(&names).await.is_err() {
+            return Self::default();
+        }
+
+        let mut found = Self::default();
+        for (broker, dirs) in client.describe_log_dirs(&brokers, Some(&topics)).await {
+            match dirs {
+                Ok(dirs) => {
+                    let replicas = dirs.into_iter().flat_map(|dir| dir.replicas);
+                    for replica in replicas.filter(|replica| !replica.is_future) {
+                        found.sizes.insert((broker, replica.partition.clone()), replica);
+                    }
+                }
+                Err(Error::Unsupported { .. }) => {}
+                Err(error) => {
+                    // A broker that denies the request has answered.
+                    let is_denied = error.required_right().is_some();
+                    if !is_denied {
+                        found.silent.push(broker);
+                    }
+                    found.failures.push(Failure::of(format!("broker {broker}"), &error));
+                }
+            }
+        }
+        found
+    }
 }
 
 #[cfg(test)]

@@ -121,35 +121,24 @@ pub async fn set(
 
     let mut resources = Vec::new();
     for ((broker, rates), (target, entries)) in brokers().zip(described.by_ref()) {
-        let after: BTreeMap<_, _> =
-            rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect();
         match entries {
-            Ok(entries) => {
-                resources.push(resource(&target, overrides(&target, &entries, rates.keys().copied()), after))
-            }
+            Ok(entries) => resources.push(broker_throttle(&target, &entries, rates)),
             Err(why) => observer.warn(format!("broker {broker} is not throttled: {why}")),
         }
     }
-
-    for (ours, (target, entries)) in limits.topics.values().zip(described) {
+    for (replica_lists, (target, entries)) in limits.topics.values().zip(described) {
         let entries = entries.map_err(|why| OpsError::failed(format!("cannot throttle {target}: {why}")))?;
-        let before = overrides(&target, &entries, REPLICAS);
-        let after = REPLICAS.iter().zip(ours).map(|(key, ours)| {
-            let list = add_to_list(before.get(*key).and_then(Option::as_deref), ours);
-            ((*key).to_owned(), Some(list))
-        });
-        let after: BTreeMap<_, _> = after.collect();
-        resources.push(resource(&target, before, after));
+        resources.push(topic_throttle(&target, &entries, replica_lists));
     }
 
     // Another reassignment may use the same throttles, and an interrupted run may have left its own.
-    let stored = by_target(read_stored_throttles(store));
+    let of_earlier_runs = by_target(read_stored_throttles(store));
     let shared = used_by_others(client, &limits.topics).await;
     for resource in &mut resources {
         if shared.contains(&target(resource)) {
             keep_lower_rates(resource, observer);
         }
-        if let Some(earlier) = stored.get(&target(resource)) {
+        if let Some(earlier) = of_earlier_runs.get(&target(resource)) {
             keep_original_values(resource, earlier);
         }
     }
@@ -158,6 +147,32 @@ pub async fn set(
     store_previous_values(store, &resources)?;
     apply(client, &resources, observer, |resource| &resource.after).await;
     Ok(resources)
+}
+
+/// Returns the change from the present configs of a broker to these rates.
+fn broker_throttle(
+    target: &ConfigTarget,
+    entries: &[ConfigEntry],
+    rates: &BTreeMap<&'static str, u64>,
+) -> ConfigsBefore {
+    let before = overrides(target, entries, rates.keys().copied());
+    let after = rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect();
+    resource(target, before, after)
+}
+
+/// Returns the change that adds these lists of leaders and followers to the throttled replicas of a topic.
+fn topic_throttle(
+    target: &ConfigTarget,
+    entries: &[ConfigEntry],
+    replica_lists: &[String; 2],
+) -> ConfigsBefore {
+    let before = overrides(target, entries, REPLICAS);
+    let mut after = BTreeMap::new();
+    for (key, added) in REPLICAS.into_iter().zip(replica_lists) {
+        let list = add_to_list(before.get(key).and_then(Option::as_deref), added);
+        after.insert(key.to_owned(), Some(list));
+    }
+    resource(target, before, after)
 }
 
 /// Returns the brokers and topics of the throttled moves in progress, except those with these throttled followers.
@@ -225,46 +240,57 @@ pub async fn restore(
     store: Option<&Path>,
     observer: &mut dyn Observer,
 ) -> Vec<String> {
-    let stored = by_target(read_stored_throttles(store));
+    let stored_throttles = by_target(read_stored_throttles(store));
     let shared = used_by_others(client, &BTreeMap::new()).await;
-    let (kept, resources): (Vec<_>, Vec<_>) =
+    let (still_needed, unneeded): (Vec<_>, Vec<_>) =
         resources.iter().cloned().partition(|resource| shared.contains(&target(resource)));
-    if !kept.is_empty() {
+    if !still_needed.is_empty() {
         observer.note(
             "another reassignment still needs the throttle; afterwards, see `kr throttle list`".to_owned(),
         );
     }
 
-    let mut due = Vec::new();
-    let described = describe(client, resources.iter().map(target).collect()).await;
-    for (resource, (target, entries)) in resources.iter().zip(described) {
+    let mut to_restore = Vec::new();
+    let described = describe(client, unneeded.iter().map(target).collect()).await;
+    for (resource, (target, entries)) in unneeded.iter().zip(described) {
         match entries {
             Ok(entries) => {
                 let now = overrides(&target, &entries, resource.after.keys().map(String::as_str));
-                let mut restorable = resource.clone();
-                // A value is restored only if it is the original, or was set by this run or the stored one.
-                let runs = || [resource].into_iter().chain(stored.get(&target));
-                restorable.before.retain(|key, before| {
-                    now.get(key) == Some(before) || runs().any(|run| now.get(key) == run.after.get(key))
-                });
+                let restorable = without_foreign_changes(resource, stored_throttles.get(&target), &now);
                 if restorable.before.len() < resource.before.len() {
                     observer.warn(format!("someone else changed the throttle of {target}, so it stays"));
                 }
-                due.push(restorable);
+                to_restore.push(restorable);
             }
             Err(why) => observer.warn(format!("cannot check the throttle of {target}: {why}")),
         }
     }
 
-    let mut failed = apply(client, &due, observer, |resource| &resource.before).await;
+    let mut failed = apply(client, &to_restore, observer, |resource| &resource.before).await;
     // Resources that could not be described have failed as well.
-    let checked: BTreeSet<String> = due.iter().map(|resource| target(resource).to_string()).collect();
-    let names = resources.iter().map(|resource| target(resource).to_string());
-    failed.extend(names.filter(|name| !checked.contains(name)));
+    let name = |resource: &ConfigsBefore| target(resource).to_string();
+    let checked: BTreeSet<String> = to_restore.iter().map(name).collect();
+    failed.extend(unneeded.iter().map(name).filter(|name| !checked.contains(name)));
     if failed.is_empty() {
-        delete_stored_values(store, &resources);
+        delete_stored_values(store, &unneeded);
     }
     failed
+}
+
+/// Leaves out the configs that someone else has changed. The value `now` must be the original, or the one that this run or
+/// the `stored` run has set.
+fn without_foreign_changes(
+    resource: &ConfigsBefore,
+    stored: Option<&ConfigsBefore>,
+    now: &BTreeMap<String, Option<String>>,
+) -> ConfigsBefore {
+    let mut restorable = resource.clone();
+    restorable.before.retain(|key, original| {
+        let value = now.get(key);
+        let is_set_by = |run: &ConfigsBefore| value == run.after.get(key);
+        value == Some(original) || is_set_by(resource) || stored.is_some_and(is_set_by)
+    });
+    restorable
 }
 
 /// Returns true if two resources can share a request. Each broker gets its own, so that an unresponsive one does not

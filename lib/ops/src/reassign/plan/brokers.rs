@@ -88,46 +88,55 @@ fn even_out(
     weigh: BalanceMeasure,
 ) -> Vec<Move> {
     let mut load = Load::of_cluster(plan_cluster, weigh);
-    let mut lists: BTreeMap<TopicPartition, Vec<NodeId>> = heaviest_first(plan_cluster, only, &load)
+    let mut wanted: BTreeMap<TopicPartition, Vec<NodeId>> = heaviest_first(plan_cluster, only, &load)
         .into_iter()
         .map(|(name, partition)| (name.clone(), partition.replicas.clone()))
         .collect();
-
-    // Very small partitions are not moved, because this would hardly change the balance.
-    let weights = || plan_cluster.partitions.values().map(|partition| load.weight(partition));
-    let mean_weight = weights().sum::<u64>() / u64::try_from(weights().count().max(1)).unwrap_or(u64::MAX);
-    let min_weight = mean_weight / 10;
-    let mut order = heaviest_first(plan_cluster, only, &load);
-    order.retain(|(_, partition)| load.weight(partition) >= min_weight);
-    let mut candidates =
-        Candidates { plan_cluster, is_moved: vec![false; order.len()], order, skipped: BTreeMap::new() };
-
-    let members: BTreeSet<NodeId> = givers.union(takers).copied().collect();
-    let sum: u64 = members.iter().map(|node| load.of(*node)).sum();
-    let mean_load = sum / u64::try_from(members.len().max(1)).unwrap_or(u64::MAX);
+    let mut candidates = Candidates::of(plan_cluster, only, &load);
+    let mean_load = mean(givers.union(takers).map(|node| load.of(*node)));
 
     // Each round reduces the differences, so the loop ends. A partition is moved at most once.
     loop {
-        let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
-        for giver in by_load(givers, &load).into_iter().rev().filter(|node| load.of(*node) > mean_load) {
-            for taker in by_load(takers, &load).into_iter().filter(|node| load.of(*node) <= mean_load) {
-                pairs.push((giver, taker));
-            }
-        }
-
         // The first pair with a suitable partition makes the move of this round.
-        let step = pairs
+        let next_move = uneven_pairs(givers, takers, &load, mean_load)
             .into_iter()
             .find_map(|(giver, taker)| Some((giver, taker, candidates.take(giver, taker, &load)?)));
-        let Some((giver, taker, (name, partition))) = step else { break };
+        let Some((giver, taker, (name, partition))) = next_move else { break };
 
         load.take(giver, partition);
         load.add(taker, partition);
-        if let Some(list) = lists.get_mut(name) {
-            list.iter_mut().filter(|node| **node == giver).for_each(|node| *node = taker);
+        if let Some(replicas) = wanted.get_mut(name) {
+            replicas.iter_mut().filter(|node| **node == giver).for_each(|node| *node = taker);
         }
     }
-    moves(plan_cluster, lists)
+    moves(plan_cluster, wanted)
+}
+
+/// Pairs each giver above the mean load, the fullest first, with each taker that is not above it, the emptiest first.
+fn uneven_pairs(
+    givers: &BTreeSet<NodeId>,
+    takers: &BTreeSet<NodeId>,
+    load: &Load,
+    mean_load: u64,
+) -> Vec<(NodeId, NodeId)> {
+    let mut pairs = Vec::new();
+    for giver in by_load(givers, load).into_iter().rev().filter(|node| load.of(*node) > mean_load) {
+        for taker in by_load(takers, load).into_iter().filter(|node| load.of(*node) <= mean_load) {
+            pairs.push((giver, taker));
+        }
+    }
+    pairs
+}
+
+/// Returns the mean, or 0 without values.
+fn mean(values: impl Iterator<Item = u64>) -> u64 {
+    let mut sum = 0;
+    let mut count = 0;
+    for value in values {
+        sum += value;
+        count += 1;
+    }
+    sum / u64::max(count, 1)
 }
 
 /// Partitions that may be moved to balance brokers.
@@ -142,6 +151,16 @@ struct Candidates<'a> {
 }
 
 impl<'a> Candidates<'a> {
+    /// Leaves out very small partitions, because their moves would hardly change the balance.
+    fn of(plan_cluster: &'a PlanCluster, only: Option<&BTreeSet<String>>, load: &Load) -> Self {
+        let mean_weight = mean(plan_cluster.partitions.values().map(|partition| load.weight(partition)));
+        let min_weight = mean_weight / 10;
+
+        let mut order = heaviest_first(plan_cluster, only, load);
+        order.retain(|(_, partition)| load.weight(partition) >= min_weight);
+        Self { plan_cluster, is_moved: vec![false; order.len()], order, skipped: BTreeMap::new() }
+    }
+
     /// Removes and returns the heaviest partition whose move reduces the difference between two brokers.
     fn take(
         &mut self,

@@ -14,64 +14,86 @@ use super::{Move, PlanCluster, moves};
 /// long as this reduces the difference. A broker that is not usable gives up all that it can. `only` limits the changes to
 /// these topics.
 pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> Vec<Move> {
-    let mut lists: BTreeMap<TopicPartition, Vec<NodeId>> = BTreeMap::new();
-    let mut leaderships: BTreeMap<NodeId, usize> =
-        plan_cluster.usable().into_iter().map(|node| (node, 0)).collect();
+    let usable = plan_cluster.usable();
+    let mut leaderships: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let mut wanted: Vec<(TopicPartition, Vec<NodeId>)> = Vec::new();
     for (name, partition) in &plan_cluster.partitions {
-        if let Some(first) = partition.replicas.first() {
-            *leaderships.entry(*first).or_default() += 1;
+        if let Some(preferred) = partition.replicas.first() {
+            *leaderships.entry(*preferred).or_default() += 1;
         }
         if only.is_none_or(|topics| topics.contains(&*name.topic)) {
-            lists.insert(name.clone(), partition.replicas.clone());
+            wanted.push((name.clone(), partition.replicas.clone()));
         }
     }
 
-    let usable = plan_cluster.usable();
-    let mut lists: Vec<(TopicPartition, Vec<NodeId>)> = lists.into_iter().collect();
-    // Possible changes by the old and new leader: the position of the new one among the replicas, and the partition.
-    let mut swaps: BTreeMap<(NodeId, NodeId), BTreeSet<(usize, usize)>> = BTreeMap::new();
-    for (index, (_, replicas)) in lists.iter().enumerate() {
-        for (pair, position) in swaps_of(replicas, &usable) {
-            swaps.entry(pair).or_default().insert((position, index));
-        }
+    let mut swaps = PossibleSwaps { usable: &usable, by_brokers: BTreeMap::new() };
+    for (partition_index, (_, replicas)) in wanted.iter().enumerate() {
+        swaps.add(partition_index, replicas);
     }
 
-    loop {
-        let gain = |from: NodeId, to: NodeId| {
-            let count = |node| leaderships.get(&node).copied().unwrap_or(0);
-            count(from).saturating_sub(count(to))
-        };
-        // With a difference of 1, a swap would only exchange the counts of the two brokers.
-        let best = swaps
-            .iter()
-            .filter_map(|(&(from, to), swaps)| Some((from, to, *swaps.first()?)))
-            .filter(|(from, to, _)| gain(*from, *to) >= 2 || !usable.contains(from))
-            .max_by_key(|(from, to, swap)| (gain(*from, *to), Reverse(*swap)));
-        let Some((from, to, (position, index))) = best else { break };
-
+    while let Some(Swap { position, partition_index, from, to }) = swaps.best(&leaderships) {
         // The swap changes which further ones this partition allows.
-        let replicas = &mut lists[index].1;
-        for (pair, position) in swaps_of(replicas, &usable) {
-            swaps.entry(pair).or_default().remove(&(position, index));
-        }
+        let (_, replicas) = &mut wanted[partition_index];
+        swaps.remove(partition_index, replicas);
         replicas.swap(0, position);
-        for (pair, position) in swaps_of(replicas, &usable) {
-            swaps.entry(pair).or_default().insert((position, index));
-        }
+        swaps.add(partition_index, replicas);
 
         if let Some(count) = leaderships.get_mut(&from) {
             *count = count.saturating_sub(1);
         }
         *leaderships.entry(to).or_default() += 1;
     }
-    moves(plan_cluster, lists.into_iter().collect())
+    moves(plan_cluster, wanted.into_iter().collect())
 }
 
-/// Returns the replicas that can become the preferred leader: the old and the new leader, and the position of the new one.
+/// Exchange of the preferred leader of a partition with another replica. Of equally useful swaps, the least one is made.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Swap {
+    /// Position of the new leader among the replicas.
+    position: usize,
+    partition_index: usize,
+    from: NodeId,
+    to: NodeId,
+}
+
+/// Swaps that give a leadership to a usable broker.
+struct PossibleSwaps<'a> {
+    usable: &'a BTreeSet<NodeId>,
+    /// Swaps by the old and the new leader.
+    by_brokers: BTreeMap<(NodeId, NodeId), BTreeSet<Swap>>,
+}
+
+impl PossibleSwaps<'_> {
+    fn add(&mut self, partition_index: usize, replicas: &[NodeId]) {
+        for swap in swaps_of(partition_index, replicas, self.usable) {
+            self.by_brokers.entry((swap.from, swap.to)).or_default().insert(swap);
+        }
+    }
+
+    fn remove(&mut self, partition_index: usize, replicas: &[NodeId]) {
+        for swap in swaps_of(partition_index, replicas, self.usable) {
+            self.by_brokers.entry((swap.from, swap.to)).or_default().remove(&swap);
+        }
+    }
+
+    /// Returns the useful swap between the brokers whose numbers of leaderships differ the most.
+    fn best(&self, leaderships: &BTreeMap<NodeId, usize>) -> Option<Swap> {
+        let count = |node: NodeId| leaderships.get(&node).copied().unwrap_or(0);
+        let difference = |swap: &Swap| count(swap.from).saturating_sub(count(swap.to));
+        // With a difference of 1, a swap would only exchange the counts of the two brokers.
+        let is_useful = |swap: &Swap| difference(swap) >= 2 || !self.usable.contains(&swap.from);
+
+        let first_of_each_pair = self.by_brokers.values().filter_map(|swaps| swaps.first().copied());
+        first_of_each_pair.filter(is_useful).max_by_key(|swap| (difference(swap), Reverse(*swap)))
+    }
+}
+
+/// Returns a swap for each replica of a partition that can become its preferred leader.
 fn swaps_of(
+    partition_index: usize,
     replicas: &[NodeId],
     usable: &BTreeSet<NodeId>,
-) -> impl Iterator<Item = ((NodeId, NodeId), usize)> {
+) -> impl Iterator<Item = Swap> {
     let others = replicas.iter().enumerate().skip(1).filter(|(_, node)| usable.contains(node));
-    others.map(|(index, node)| ((replicas[0], *node), index))
+    others.map(move |(position, node)| Swap { position, partition_index, from: replicas[0], to: *node })
 }
