@@ -74,7 +74,7 @@ pub async fn read_to_compare(
     let sections: Vec<Section> = Section::ALL.into_iter().filter(|section| wanted.has(*section)).collect();
     let needs_configs = |name: &str| match wanted.topics.as_ref().and_then(|topics| topics.get(name)) {
         Some(topic) => topic.configs.is_some(),
-        // An undo needs them.
+        // An undo needs the configs to create a pruned topic again.
         None => prunes && wanted.scope.may_prune(&Object::Topic(name.to_owned())),
     };
     let ClusterRead { content, failures, unsupported } =
@@ -93,11 +93,16 @@ pub async fn read_to_compare(
     failures.extend(outdated(client));
 
     let mut state = ClusterState { content, hidden_topics: BTreeSet::new() };
-    let (Some(declared), Some(listed)) = (&wanted.topics, &state.content.topics) else {
-        return (state, failures);
-    };
+    failures.extend(find_hidden_topics(client, wanted, &mut state).await);
+    (state, failures)
+}
+
+/// Adds the declared topics that this user may not describe to the state, and returns a failure for each. If they cannot be
+/// determined, all topics become unknown.
+async fn find_hidden_topics(client: &Client, wanted: &Manifest, state: &mut ClusterState) -> Vec<Failure> {
+    let (Some(declared), Some(listed)) = (&wanted.topics, &state.content.topics) else { return Vec::new() };
     if wanted.scope.included.contains_key(&Section::Topics) {
-        // The client reports the gap if the list may lack topics of the scope.
+        // The result is not needed: the client itself notes the gap if the list may lack topics of the scope.
         client.hidden(Listing::Topics).await;
     }
 
@@ -110,15 +115,15 @@ pub async fn read_to_compare(
             let denied = |name: &String| {
                 Failure::of(name, &Error::broker(Attempt::on_topic("find", name), code, None))
             };
-            failures.extend(hidden.iter().map(denied));
+            let failures = hidden.iter().map(denied).collect();
             state.hidden_topics = hidden;
+            failures
         }
         Err(error) => {
-            failures.push(Failure::of(Section::Topics.name(), &error));
             state.content.topics = None;
+            vec![Failure::of(Section::Topics.name(), &error)]
         }
     }
-    (state, failures)
 }
 
 async fn topics(

@@ -30,30 +30,33 @@ pub struct Export {
 /// Reads the objects in a scope, with comments for the file about what is missing in it.
 pub async fn read(client: &Client, scope: Scope) -> Export {
     let sections: Vec<Section> = scope.included.keys().copied().collect();
+    // These topics are excepted only because their names look like those of internal ones, so they are exported too.
     let lookalikes = lookalikes(client, &scope).await;
     let is_exported = |object: &Object| scope.may_prune(object) || lookalikes.contains(object);
     let needs_configs = |name: &str| is_exported(&Object::Topic(name.to_owned()));
     let ClusterRead { mut content, failures, unsupported } =
         ClusterRead::of(client, &sections, needs_configs).await;
 
-    let is_excepted =
-        |topic: &Object| scope.includes(topic) && !scope.contains(topic) && !lookalikes.contains(topic);
+    let is_left_out = |topic: &Object| scope.excepts(topic) && !lookalikes.contains(topic);
     let excepted_topics: Vec<String> =
-        content.objects(Section::Topics).into_iter().filter(is_excepted).map(|topic| topic.name()).collect();
+        content.objects(Section::Topics).into_iter().filter(is_left_out).map(|topic| topic.name()).collect();
     content.retain(is_exported);
+    remove_assignments_and_throttles(&mut content);
     content.scope = scope;
 
     let mut comments = Vec::new();
-    for (section, failure) in
-        unsupported.iter().chain(&failures).filter(|(section, _)| !content.has(*section))
-    {
-        comments.push(format!("The section {} is missing: {}", section.name(), failure.message));
-    }
-    // This removes the scope of each missing section.
-    for section in sections.into_iter().filter(|section| !content.has(*section)).collect::<Vec<_>>() {
-        content.remove(section);
+    for (section, failure) in unsupported.iter().chain(&failures) {
+        if !content.has(*section) {
+            comments.push(format!("The section {} is missing: {}", section.name(), failure.message));
+        }
     }
 
+    // A missing or incomplete section loses its scope, so that the file never prunes what could not be read.
+    for section in sections {
+        if !content.has(section) {
+            content.remove(section);
+        }
+    }
     if content.has(Section::Topics)
         && let Some(hidden) = client.hidden(Listing::Topics).await
     {
@@ -61,13 +64,29 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         content.scope.included.remove(&Section::Topics);
     }
 
-    // Assignments and replication throttles are not exported.
-    let mut without_configs = 0;
+    comments.extend(describe_omissions(&content));
+    Export {
+        manifest: content,
+        comments,
+        excepted_topics,
+        failures: failures.into_iter().map(|(_, failure)| failure).collect(),
+    }
+}
+
+fn remove_assignments_and_throttles(content: &mut Manifest) {
     for topic in content.topics.iter_mut().flat_map(|topics| topics.values_mut()) {
         topic.assignment.clear();
-        topic.configs.iter_mut().for_each(|configs| configs.retain(|key, _| !is_throttle(key)));
-        without_configs += usize::from(topic.configs.is_none());
+        if let Some(configs) = &mut topic.configs {
+            configs.retain(|key, _| !is_throttle(key));
+        }
     }
+}
+
+/// Describes what the exported sections lack: configs that could not be read, excepted topics, and passwords.
+fn describe_omissions(content: &Manifest) -> Vec<String> {
+    let mut comments = Vec::new();
+    let topics = content.topics.iter().flat_map(|topics| topics.values());
+    let without_configs = topics.filter(|topic| topic.configs.is_none()).count();
     if without_configs > 0 {
         comments.push(format!("The configs of {} could not be read.", counted(without_configs, "topic")));
     }
@@ -80,13 +99,7 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         comments
             .push("Passwords cannot be exported. A new user gets the one in $KR_PASSWORD_<NAME>.".to_owned());
     }
-
-    Export {
-        manifest: content,
-        comments,
-        excepted_topics,
-        failures: failures.into_iter().map(|(_, failure)| failure).collect(),
-    }
+    comments
 }
 
 /// Returns the excepted topics that only have the names of internal ones. They are exported, but never pruned.

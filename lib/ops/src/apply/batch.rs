@@ -1,6 +1,7 @@
 //! Divides the changes of a plan into those that are sent together, and orders them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use kr_client::Client;
 use kr_client::admin::{ConfigEdit, ConfigTarget};
@@ -37,50 +38,69 @@ pub struct Batch {
 /// have. New partitions without named brokers precede the moves of the plan, and move too.
 pub async fn batches(client: &Client, changes: &[Change]) -> Result<Vec<Batch>, OpsError> {
     let configs = key_changes(client, changes).await?;
-    let to_move: BTreeSet<Object> =
+    let moved_by_plan: BTreeSet<Object> =
         changes.iter().filter(|change| change.stage() == Stage::Replicas).map(Change::object).collect();
-    let mut already_moving = BTreeSet::new();
-    if changes.iter().any(|change| change.stage() == Stage::Partitions) {
-        let topics = client.visible_topics().await?;
-        already_moving
-            .extend(client.reassignments_of(&topics).await.under_way.into_keys().map(|name| name.topic));
-    }
+    let adds_partitions = changes.iter().any(|change| change.stage() == Stage::Partitions);
+    let already_moving = if adds_partitions { moving_topics(client).await? } else { BTreeSet::new() };
 
     let config_of = |change: &Change| match change {
         Change::SetConfig { topic, key, .. } => configs.get(&(topic.clone(), key.clone())),
         _ => None,
     };
     let follows_moves = |change: &Change| match change {
-        Change::SetPartitions { topic, .. } if already_moving.contains(topic.as_str()) => true,
-        Change::SetPartitions { assignment, .. } => {
-            !assignment.is_empty() && to_move.contains(&change.object())
+        Change::SetPartitions { topic, assignment, .. } => {
+            let names_brokers = !assignment.is_empty();
+            already_moving.contains(topic.as_str())
+                || (names_brokers && moved_by_plan.contains(&change.object()))
         }
-        _ => config_of(change).and_then(raised_min_isr).is_some() && to_move.contains(&change.object()),
+        _ => {
+            let raises_min_isr = config_of(change).and_then(raised_min_isr).is_some();
+            raises_min_isr && moved_by_plan.contains(&change.object())
+        }
     };
 
-    // A change that follows the moves is sorted directly after the stage of the replicas.
-    let sort_key = |change: &Change| {
-        let is_after_moves = follows_moves(change);
-        let sent_in = if is_after_moves { Stage::Replicas } else { change.stage() };
-        (sent_in, is_after_moves, change.stage())
-    };
-    let mut sorted: Vec<_> = changes.iter().map(|change| (sort_key(change), change)).collect();
-    sorted.sort_by_key(|(key, _)| *key);
+    let mut by_position: BTreeMap<SendPosition, Vec<&Change>> = BTreeMap::new();
+    for change in changes {
+        by_position.entry(SendPosition::of(change.stage(), follows_moves(change))).or_default().push(change);
+    }
 
     let mut batches = Vec::new();
-    for group in sorted.chunk_by(|(one, _), (other, _)| one == other) {
-        let ((_, follows_moves, stage), _) = group[0];
+    for (SendPosition { stage, follows_moves, .. }, changes) in by_position {
         // The configs of a topic change atomically only within one request. Moves are planned together.
-        let size =
-            if matches!(stage, Stage::Configs | Stage::Replicas) { group.len() } else { CHANGES_PER_REQUEST };
-        batches.extend(group.chunks(size).map(|chunk| Batch {
+        let is_indivisible = matches!(stage, Stage::Configs | Stage::Replicas);
+        let size = if is_indivisible { changes.len() } else { CHANGES_PER_REQUEST };
+        batches.extend(changes.chunks(size).map(|chunk| Batch {
             stage,
-            changes: chunk.iter().map(|(_, change)| Change::clone(change)).collect(),
-            configs: chunk.iter().filter_map(|(_, change)| config_of(change)).cloned().collect(),
+            changes: chunk.iter().copied().cloned().collect(),
+            configs: chunk.iter().copied().filter_map(config_of).cloned().collect(),
             follows_moves,
         }));
     }
     Ok(batches)
+}
+
+/// Position of a change in the order of sending. The fields are compared from the first to the last.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct SendPosition {
+    /// Stage in which the change is sent, or directly after which it is sent if it follows the moves.
+    sent_with: Stage,
+    follows_moves: bool,
+    /// Stage of the change itself.
+    stage: Stage,
+}
+
+impl SendPosition {
+    fn of(stage: Stage, follows_moves: bool) -> Self {
+        let sent_with = if follows_moves { Stage::Replicas } else { stage };
+        Self { sent_with, follows_moves, stage }
+    }
+}
+
+/// Returns the topics with a reassignment in progress.
+async fn moving_topics(client: &Client) -> Result<BTreeSet<Arc<str>>, OpsError> {
+    let topics = client.visible_topics().await?;
+    let under_way = client.reassignments_of(&topics).await.under_way;
+    Ok(under_way.into_keys().map(|name| name.topic).collect())
 }
 
 /// Returns the effects of the changes of configs, by topic and config.

@@ -53,6 +53,11 @@ impl Scope {
         any_matches(&self.included, object)
     }
 
+    /// Returns true if the object is included, but an exception leaves it alone.
+    pub(crate) fn excepts(&self, object: &Object) -> bool {
+        self.includes(object) && any_matches(&self.excepted, object)
+    }
+
     /// Returns true if the object is included and not excepted.
     pub fn contains(&self, object: &Object) -> bool {
         self.includes(object) && !any_matches(&self.excepted, object)

@@ -17,78 +17,79 @@ pub(super) fn check(wanted: &Manifest, actual: &Manifest, plan: &mut ChangePlan)
     for section in Section::ALL.into_iter().filter(|section| wanted.has(*section) && actual.has(*section)) {
         let Some(included) = wanted.scope.included.get(&section) else { continue };
         let objects = [wanted.objects(section), actual.objects(section)].concat();
-        let matches_any = |selector: &Selector| objects.iter().any(|object| selector.matches(object));
-        let is_reserved = |selector: &Selector| {
-            section == Section::Topics && selector.0.values().any(|pattern| is_reserved_topic(pattern))
-        };
 
         for selector in included {
-            let why = if is_reserved(selector) {
-                "topics that begin with __ are never deleted"
-            } else if let Some(flaw) = flaw(section, selector)
-                && !matches_any(selector)
-            {
-                flaw
-            } else {
-                continue;
-            };
-            plan.scope_warnings.push(format!("the scope {selector} prunes nothing: {why}"));
+            if let Some(why) = why_nothing_is_pruned(section, selector, &objects) {
+                plan.scope_warnings.push(format!("the scope {selector} prunes nothing: {why}"));
+            }
         }
 
-        for selector in wanted.scope.excepted.get(&section).into_iter().flatten() {
-            // `kr export` writes these for applications that may start later.
-            let is_standard =
-                section == Section::Topics && application_patterns().any(|p| selector.0.values().eq([p]));
-            if !is_standard && !is_reserved(selector) {
-                check_exception(wanted, section, selector, matches_any(selector), plan);
+        for exception in wanted.scope.excepted.get(&section).into_iter().flatten() {
+            if is_written_by_export(section, exception) || selects_reserved_topics(section, exception) {
+                continue;
+            }
+            if matches_any(exception, &objects) {
+                warn_if_meant_as_regex(wanted, section, exception, plan);
+            } else {
+                report_unused_exception(wanted, section, exception, plan);
             }
         }
     }
 }
 
-/// Warns about an exception that may not protect what its author meant. `is_used` is true if it matches any object. If it
-/// matches none, the deletions that it may have been meant to prevent are refused.
-fn check_exception(
-    wanted: &Manifest,
-    section: Section,
-    selector: &Selector,
-    is_used: bool,
-    plan: &mut ChangePlan,
-) {
-    let flaw = flaw(section, selector);
-    let looks_like_regex = selector.0.values().any(|pattern| pattern.contains(".*"));
-    if is_used && !looks_like_regex {
+fn matches_any(selector: &Selector, objects: &[Object]) -> bool {
+    objects.iter().any(|object| selector.matches(object))
+}
+
+fn selects_reserved_topics(section: Section, selector: &Selector) -> bool {
+    section == Section::Topics && selector.0.values().any(|pattern| is_reserved_topic(pattern))
+}
+
+/// Returns true for the exceptions that `kr export` writes for applications that may start later.
+fn is_written_by_export(section: Section, exception: &Selector) -> bool {
+    section == Section::Topics && application_patterns().any(|pattern| exception.0.values().eq([pattern]))
+}
+
+/// Returns the mistake because of which a selector of the scope has no effect on these objects.
+fn why_nothing_is_pruned(section: Section, selector: &Selector, objects: &[Object]) -> Option<&'static str> {
+    if selects_reserved_topics(section, selector) {
+        return Some("topics that begin with __ are never deleted");
+    }
+    let flaw = flaw(section, selector)?;
+    if matches_any(selector, objects) { None } else { Some(flaw) }
+}
+
+/// Warns if an exception looks like a regular expression, and another reading of it would protect an object from pruning.
+fn warn_if_meant_as_regex(wanted: &Manifest, section: Section, exception: &Selector, plan: &mut ChangePlan) {
+    let looks_like_regex = exception.0.values().any(|pattern| pattern.contains(".*"));
+    if !looks_like_regex {
         return;
     }
 
-    let readings: Vec<(&str, Readings)> =
-        selector.0.iter().map(|(field, pattern)| (*field, Readings::of(pattern))).collect();
-    let another_reading_covers = |object: &Object| {
-        readings
-            .iter()
-            .all(|(field, readings)| value_of(object, field).is_some_and(|name| readings.cover(&name)))
+    let readings = SelectorReadings::of(exception);
+    let may_be_meant = |change: &&Change| {
+        is_pruning(change, wanted) && change.object().section() == section && readings.cover(&change.object())
     };
-    // A malformed exception that matches nothing may have been meant for any object of its section.
-    let may_mean_anything = flaw.is_some() && !is_used;
-    let is_meant = |change: &Change| {
-        is_pruning(change, wanted)
-            && change.object().section() == section
-            && (may_mean_anything || another_reading_covers(&change.object()))
-    };
-
-    if is_used {
-        if let Some(change) = plan.changes.iter().chain(&plan.unpruned).find(|change| is_meant(change)) {
-            plan.scope_warnings.push(format!(
-                "the exception {selector} does not protect {}: it is not a regular expression",
-                change.object()
-            ));
-        }
-        return;
+    if let Some(change) = plan.changes.iter().chain(&plan.unpruned).find(may_be_meant) {
+        plan.scope_warnings.push(format!(
+            "the exception {exception} does not protect {}: it is not a regular expression",
+            change.object()
+        ));
     }
+}
 
-    let mut problem = format!("the exception {selector} matches none of the {}", section.name());
+/// Warns about an exception that matches no object, and refuses the deletions that it may have been meant to prevent.
+fn report_unused_exception(wanted: &Manifest, section: Section, exception: &Selector, plan: &mut ChangePlan) {
+    let flaw = flaw(section, exception);
+    let mut problem = format!("the exception {exception} matches none of the {}", section.name());
     problem.extend(flaw.map(|flaw| format!(": {flaw}")));
-    let refused = plan.changes.extract_if(.., |change| is_meant(change));
+
+    let readings = SelectorReadings::of(exception);
+    // A malformed exception may have been meant for any object of its section.
+    let may_be_meant =
+        |object: &Object| object.section() == section && (flaw.is_some() || readings.cover(object));
+    let refused =
+        plan.changes.extract_if(.., |change| is_pruning(change, wanted) && may_be_meant(&change.object()));
     plan.impossible.extend(refused.map(|change| Impossible { change, reason: problem.clone(), hint: HINT }));
     plan.scope_warnings.push(problem);
 }
@@ -121,6 +122,21 @@ fn flaw(section: Section, selector: &Selector) -> Option<&'static str> {
             None
         }
     })
+}
+
+/// Other meanings of each pattern of a selector, by field.
+struct SelectorReadings(Vec<(&'static str, Readings)>);
+
+impl SelectorReadings {
+    fn of(selector: &Selector) -> Self {
+        Self(selector.0.iter().map(|(field, pattern)| (*field, Readings::of(pattern))).collect())
+    }
+
+    fn cover(&self, object: &Object) -> bool {
+        self.0
+            .iter()
+            .all(|(field, readings)| value_of(object, field).is_some_and(|name| readings.cover(&name)))
+    }
 }
 
 /// Other meanings that the author of a pattern may have had in mind.

@@ -184,27 +184,15 @@ pub(super) fn pattern_type(field: &Field<'_>) -> Parsed<PatternType> {
 pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     let entity_keys = ENTITY_KEYS.iter().flat_map(|(name, default, _)| [*name, *default]);
     let known: Vec<&str> = entity_keys.chain(CLIENT_KEYS).chain([IP_KEY]).collect();
-    // Other brokers have more quotas. They reject those that they do not know.
-    let is_quota: fn(&str) -> bool = |key| key.ends_with("rate") || key.ends_with("percentage");
+    // Other brokers have more quotas, so any rate is allowed. They reject those that they do not know.
     entry.allow_also(&known, |key| key.ends_with("_rate"))?;
     entry.refuse_empty_values()?;
 
-    let mut entity = QuotaEntity::default();
-    for (name_key, default_key, kind) in ENTITY_KEYS {
-        match (entry.optional(name_key, Field::text)?, entry.optional(default_key, Field::flag)?) {
-            (Some(_), Some(true)) => {
-                return Err(entry.error(format!("use either {name_key} or {default_key}")));
-            }
-            (None, None | Some(false)) => {}
-            // Without a name, this is the default entity of its kind.
-            (name, _) => drop(entity.0.insert(kind.to_owned(), name.map(str::to_owned))),
-        }
-    }
+    let entity = quota_entity(entry)?;
     let is_ip = entity.0.contains_key("ip");
-    if entity.0.is_empty() || is_ip && entity.0.len() > 1 {
-        return Err(entry.error("a quota needs either user and client_id, one of them, or ip"));
-    }
 
+    // The other keys of the entry name its entity.
+    let is_quota = |key: &str| key.ends_with("rate") || key.ends_with("percentage");
     let mut values = QuotaValues::new();
     for (key, field) in entry.entries()?.into_iter().filter(|(key, _)| is_quota(key)) {
         let key = key.replace('-', "_");
@@ -220,6 +208,28 @@ pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> 
         return Err(entry.error("the entry has no quota").hint("add one, such as producer_byte_rate: 10MiB"));
     }
     collector.add_quota(entity, values, entry)
+}
+
+/// Reads the entity of a quota: a user, a client id, both of them, or an IP address.
+fn quota_entity(entry: &Field<'_>) -> Parsed<QuotaEntity> {
+    let mut entity = QuotaEntity::default();
+    for (name_key, default_key, kind) in ENTITY_KEYS {
+        let name = entry.optional(name_key, Field::text)?;
+        let is_default = entry.optional(default_key, Field::flag)? == Some(true);
+        if name.is_some() && is_default {
+            return Err(entry.error(format!("use either {name_key} or {default_key}")));
+        }
+        // The default entity of a kind has no name.
+        if name.is_some() || is_default {
+            entity.0.insert(kind.to_owned(), name.map(str::to_owned));
+        }
+    }
+
+    let combines_ip = entity.0.contains_key("ip") && entity.0.len() > 1;
+    if entity.0.is_empty() || combines_ip {
+        return Err(entry.error("a quota needs either user and client_id, one of them, or ip"));
+    }
+    Ok(entity)
 }
 
 /// Reads a positive number. Byte rates may have a unit.

@@ -25,7 +25,7 @@ const QUOTAS: [(&str, &str); 4] = [
 ];
 
 /// Checks the keys of a resource and notes its cluster. Returns the reason if the operators do not reconcile it.
-fn begin(collector: &mut Collector, resource: &Field<'_>) -> Parsed<Option<&'static str>> {
+fn check_resource(collector: &mut Collector, resource: &Field<'_>) -> Parsed<Option<&'static str>> {
     resource.allow(&["apiVersion", "kind", "metadata", "spec", "status"])?;
     if let Some(cluster) = resource.text_at(&["metadata", "labels", CLUSTER_LABEL]) {
         let origin = || resource.origin.key("metadata").key("labels").key(CLUSTER_LABEL);
@@ -48,7 +48,7 @@ fn leave_alone(collector: &mut Collector, section: Section, name: &str) {
 
 /// Reads a `KafkaTopic`. If the operator does not reconcile it, its topic is left alone instead.
 pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
-    let unmanaged = begin(collector, resource)?;
+    let why_unmanaged = check_resource(collector, resource)?;
     let mut name_in_spec = None;
     let mut topic = Topic { configs: Some([].into()), ..Topic::default() };
     if let Some(spec) = resource.get("spec") {
@@ -59,33 +59,39 @@ pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<(
         topic.configs = spec.optional("config", configs)?.or(topic.configs);
     }
 
-    let field = name_in_spec.map_or_else(|| resource.require("metadata")?.require("name"), Ok)?;
-    let name = topic_name(&field)?;
+    let name_field = match name_in_spec {
+        Some(field) => field,
+        None => resource.require("metadata")?.require("name")?,
+    };
+    let name = topic_name(&name_field)?;
     // The status has the name of the topic that the operator has managed so far.
-    let former = resource.text_at(&["status", "topicName"]).filter(|former| *former != name);
-    match (unmanaged, former) {
-        (Some(reason), _) => {
-            collector.loaded.manifest.topics.get_or_insert_default();
-            former.into_iter().chain([&*name]).for_each(|name| leave_alone(collector, Section::Topics, name));
-            collector
-                .loaded
-                .skipped
-                .push(resource.error(format!("topic \"{name}\" is left alone: {reason}")));
-            Ok(())
+    let former_name = resource.text_at(&["status", "topicName"]).filter(|former| *former != name);
+
+    if let Some(reason) = why_unmanaged {
+        // The resource still declares the section.
+        collector.loaded.manifest.topics.get_or_insert_default();
+        if let Some(former_name) = former_name {
+            leave_alone(collector, Section::Topics, former_name);
         }
-        (None, Some(former)) => Err(field
-            .error(format!("the resource manages the topic \"{former}\", which cannot be renamed"))
-            .hint("restore the name, or remove the status to declare another topic")),
-        (None, None) => collector.add_topic(name, topic, resource),
+        leave_alone(collector, Section::Topics, &name);
+        collector.loaded.skipped.push(resource.error(format!("topic \"{name}\" is left alone: {reason}")));
+        return Ok(());
     }
+
+    if let Some(former_name) = former_name {
+        return Err(name_field
+            .error(format!("the resource manages the topic \"{former_name}\", which cannot be renamed"))
+            .hint("restore the name, or remove the status to declare another topic"));
+    }
+    collector.add_topic(name, topic, resource)
 }
 
 /// Reads the credential, ACLs and quotas of a `KafkaUser`. With TLS authentication, the user is named `CN=<name>`. If the
 /// operator does not reconcile the resource, its objects are left alone instead.
 pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
-    let unmanaged = begin(collector, resource)?;
+    let why_unmanaged = check_resource(collector, resource)?;
     let mut name = resource.require("metadata")?.require("name")?.name()?;
-    if let Some(reason) = unmanaged {
+    if let Some(reason) = why_unmanaged {
         // The resource owns both names, because its authentication may have changed.
         for name in [format!("CN={name}"), name.clone()] {
             for section in [Section::Acls, Section::Quotas, Section::Users] {
