@@ -11,7 +11,7 @@ mod requests;
 mod sent;
 mod undo;
 
-use kr_client::undo::UndoData;
+use kr_client::undo::{TopicBefore, UndoData};
 use kr_client::{Client, Route};
 
 pub use self::dry_run::validate;
@@ -43,36 +43,30 @@ pub async fn send(
     reviewed.review().operations.iter().for_each(|operation| client.options().guard.consent(*operation));
 
     let intent = reviewed.intent();
-    // The journal gets each part of a plan before its requests, so that even a killed process can be undone.
     let is_plan = intent.source == Source::Computed && intent.undoes.is_none();
     let observer = &mut Journaled { observer, is_plan };
 
     let mut sent = Sent::default();
-    // This becomes `None` after a step for which the journal has no undo.
-    let mut undo_parts = Some(Vec::new());
+    let mut undo = UndoOfSteps { parts: Some(Vec::new()), is_plan };
     let mut has_moved = false;
     for change in &intent.changes {
         has_moved |= matches!(change, Change::MoveReplicas(_));
         if is_plan && has_moved {
-            catch_up(client).await;
+            wait_for_current_metadata(client).await;
         }
         wait::until_ready(client, change, observer).await?;
         let change = &*requests::with_new_partitions(client, change, observer).await?;
 
         // The definitions of topics must be read before their deletion.
         let deleted = undo::deleted_topics(client, change).await;
-        let undo_with_this_step = |sent: &Sent| {
-            let is_changed =
-                |target: &Target| if is_plan { sent.may_be_made(target) } else { sent.is_made(target) };
-            Some([undo_parts.clone()?, undo::of(change, sent, &deleted, &is_changed)?].concat())
-        };
-        if is_plan && let Some(parts) = undo_with_this_step(&sent) {
+        // The journal gets each step of a computed plan before its requests, so that even a killed process can be undone.
+        if is_plan && let Some(parts) = undo.with_step(change, &sent, &deleted) {
             observer.notify(Event::Intent(UndoData::Parts { parts }));
         }
 
         Box::pin(requests::send(client, change, options, &mut sent, observer)).await?;
-        // Derive the undo again, now without the objects that have failed.
-        undo_parts = undo_with_this_step(&sent);
+        // The undo is derived again, now without the objects that have failed.
+        undo.parts = undo.with_step(change, &sent, &deleted);
         sent.steps += 1;
         if !sent.failures.is_empty() {
             break;
@@ -80,12 +74,35 @@ pub async fn send(
     }
 
     if is_plan {
-        catch_up(client).await;
+        wait_for_current_metadata(client).await;
     }
-    sent.undo = undo_parts.and_then(|mut parts| {
-        if is_plan || parts.len() > 1 { Some(UndoData::Parts { parts }) } else { parts.pop() }
-    });
+    sent.undo = undo.into_data();
     Ok(sent)
+}
+
+/// Undo of the steps that were sent so far.
+struct UndoOfSteps {
+    /// `None` after a step for which the journal has no undo.
+    parts: Option<Vec<UndoData>>,
+    is_plan: bool,
+}
+
+impl UndoOfSteps {
+    /// Returns the parts so far, followed by those of one more step. A plan also restores the objects whose outcome is
+    /// unknown.
+    fn with_step(&self, change: &Change, sent: &Sent, deleted: &[TopicBefore]) -> Option<Vec<UndoData>> {
+        let is_changed =
+            |target: &Target| if self.is_plan { sent.may_be_made(target) } else { sent.is_made(target) };
+        let mut parts = self.parts.clone()?;
+        parts.extend(undo::of(change, sent, deleted, &is_changed)?);
+        Some(parts)
+    }
+
+    /// Returns the form for the journal. A single part stands alone, unless it belongs to a plan.
+    fn into_data(self) -> Option<UndoData> {
+        let mut parts = self.parts?;
+        if self.is_plan || parts.len() > 1 { Some(UndoData::Parts { parts }) } else { parts.pop() }
+    }
 }
 
 /// Adds partitions or sets configs for a sender of its own, which has had the step reviewed. Returns the answers and the
@@ -93,7 +110,7 @@ pub async fn send(
 pub async fn alter_topics(client: &Client, change: &Change) -> Result<(Sent, Vec<UndoData>), OpsError> {
     let mut sent = Sent::default();
     requests::send_or_validate(client, change, false, &mut sent).await?;
-    catch_up(client).await;
+    wait_for_current_metadata(client).await;
 
     let undo = undo::of(change, &sent, &[], &|target| sent.may_be_made(target));
     Ok((sent, undo.unwrap_or_default()))
@@ -113,7 +130,7 @@ impl Observer for Journaled<'_> {
     }
 }
 
-async fn catch_up(client: &Client) {
+async fn wait_for_current_metadata(client: &Client) {
     let brokers: Vec<Route<'_>> = client.view().brokers().map(|broker| Route::Broker(broker.id)).collect();
     client.catch_up(&brokers).await;
 }

@@ -133,27 +133,42 @@ impl PlanExecution<'_> {
             under_way.get(&change.partition).is_some_and(|moving| moving.obstructs(&change.to))
         };
 
-        // The first request cancels running reassignments that obstruct the new ones. The second starts the new ones.
-        for is_cancellation in [true, false] {
-            let request: BTreeMap<_, _> = started
-                .iter()
-                .filter(|change| change.from != change.to && (!is_cancellation || is_obstructed(change)))
-                .map(|change| (change.partition.clone(), (!is_cancellation).then(|| change.to.clone())))
-                .collect();
-            if !request.is_empty() {
-                let mut results = self.client.alter_reassignments(&request).await?;
-                // The earlier move has ended in the meantime.
-                let has_ended = |error: &Error| error.code() == Some(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
-                results.retain(|_, result| !result.as_ref().is_err_and(has_ended));
-                started.retain(|change| results.get(&change.partition).is_none_or(Result::is_ok));
-                report.failures.extend(failures(results));
-            }
-        }
+        // Running reassignments that obstruct the new ones are cancelled first. A request without replicas does that.
+        let changes_replicas = |change: &&Move| change.from != change.to;
+        let obstructed =
+            started.iter().copied().filter(changes_replicas).filter(|change| is_obstructed(change));
+        let cancellations = obstructed.map(|change| (change.partition.clone(), None)).collect();
+        self.alter_reassignments(&cancellations, &mut started, report).await?;
+
+        let remaining = started.iter().copied().filter(changes_replicas);
+        let reassignments =
+            remaining.map(|change| (change.partition.clone(), Some(change.to.clone()))).collect();
+        self.alter_reassignments(&reassignments, &mut started, report).await?;
 
         let unmoved = self.start_directory_moves(&started, report).await?;
         // A move that keeps its brokers consists only of its moves between directories.
         started.retain(|change| change.from != change.to || !unmoved.contains(&change.partition));
         Ok(started)
+    }
+
+    /// Sends a request unless it is empty. The partitions that fail are removed from `moves`, and added to the failures.
+    async fn alter_reassignments(
+        &self,
+        request: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
+        moves: &mut Vec<&Move>,
+        report: &mut Report<Move>,
+    ) -> Result<(), OpsError> {
+        if request.is_empty() {
+            return Ok(());
+        }
+
+        let mut results = self.client.alter_reassignments(request).await?;
+        // A cancellation has not failed if the earlier move has ended in the meantime.
+        let has_ended = |error: &Error| error.code() == Some(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
+        results.retain(|_, result| !result.as_ref().is_err_and(has_ended));
+        moves.retain(|change| results.get(&change.partition).is_none_or(Result::is_ok));
+        report.failures.extend(failures(results));
+        Ok(())
     }
 
     /// Sends the requested log directories to the brokers. Adds rejections to the failures, and returns their partitions.

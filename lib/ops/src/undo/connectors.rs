@@ -46,58 +46,54 @@ async fn restoration(
     name: &str,
     change: &ConnectorChange,
 ) -> Result<Restoration, OpsError> {
-    let restoration = |now: &str, then: &str, is_as_left, action| Restoration {
-        now: now.to_owned(),
-        then: then.to_owned(),
-        is_as_left,
-        action,
-    };
-    Ok(match (change, connect.find(name).await?) {
-        (ConnectorChange::Created { .. }, None) => restoration(ABSENT, ABSENT, true, None),
-        (ConnectorChange::Deleted { config, state }, None) => {
-            let create = ConnectorAction::Create(unmasked(name, config, None)?, *state);
-            restoration(ABSENT, state.name(), true, Some(create))
-        }
-        (_, None) => return Err(Connect::missing(name).into()),
+    let Some(current) = connect.find(name).await? else { return restoration_of_absent(name, change) };
 
-        (ConnectorChange::Created { config }, Some(current)) => {
-            let is_as_left = has_config(&current, config);
-            restoration(
-                current.state().name(),
-                ABSENT,
-                is_as_left,
-                Some(ConnectorAction::Delete(current.into())),
-            )
-        }
-        (ConnectorChange::Configured { before, after }, Some(current)) => {
+    Ok(match change {
+        ConnectorChange::Created { config } => Restoration {
+            now: current.state().name().to_owned(),
+            then: ABSENT.to_owned(),
+            is_as_left: has_config(&current, config),
+            action: Some(ConnectorAction::Delete(current.into())),
+        },
+        ConnectorChange::Configured { before, after } => {
             Restoration { is_as_left: has_config(&current, after), ..of_config(current, before)? }
         }
         // Someone has created a connector with this name since.
-        (ConnectorChange::Deleted { config, .. }, Some(current)) => {
+        ConnectorChange::Deleted { config, .. } => {
             Restoration { is_as_left: false, ..of_config(current, config)? }
         }
-        (ConnectorChange::State { before, after }, Some(current)) => {
-            let now = current.target();
-            restoration(
-                now.name(),
-                before.name(),
-                now == *after,
-                Some(ConnectorAction::SetState { before: now, after: *before }),
-            )
+        ConnectorChange::State { before, after } => {
+            let state = current.target();
+            Restoration {
+                now: state.name().to_owned(),
+                then: before.name().to_owned(),
+                is_as_left: state == *after,
+                action: Some(ConnectorAction::SetState { before: state, after: *before }),
+            }
         }
-        (ConnectorChange::OffsetsReset { before }, Some(current)) => {
+        ConnectorChange::OffsetsReset { before } => {
             require_stopped(&current)?;
             let offset_count = connect.offsets(name).await?.len();
-            let is_as_left = offset_count == 0;
-            let set = ConnectorAction::SetOffsets(before.clone());
-            restoration(
-                &counted(offset_count, "offset"),
-                &counted(before.len(), "offset"),
-                is_as_left,
-                Some(set),
-            )
+            Restoration {
+                now: counted(offset_count, "offset"),
+                then: counted(before.len(), "offset"),
+                is_as_left: offset_count == 0,
+                action: Some(ConnectorAction::SetOffsets(before.clone())),
+            }
         }
     })
+}
+
+/// Returns the undo for a connector that does not exist. Fails unless the change has created or deleted it.
+fn restoration_of_absent(name: &str, change: &ConnectorChange) -> Result<Restoration, OpsError> {
+    let (then, action) = match change {
+        ConnectorChange::Created { .. } => (ABSENT, None),
+        ConnectorChange::Deleted { config, state } => {
+            (state.name(), Some(ConnectorAction::Create(unmasked(name, config, None)?, *state)))
+        }
+        _ => return Err(Connect::missing(name).into()),
+    };
+    Ok(Restoration { now: ABSENT.to_owned(), then: then.to_owned(), is_as_left: true, action })
 }
 
 /// Returns an error unless a connector is stopped, which a change of its offsets needs.

@@ -17,43 +17,66 @@ use crate::send::Target;
 /// Compares the registry with the result of a change. Fails if the version of the change no longer exists, not even as a
 /// soft-deleted one.
 async fn compare(registry: &Registry, change: &RegistryChange) -> Result<RestoredValue, OpsError> {
-    let (subject, version, id) = match change {
-        RegistryChange::Registered { subject, version, id }
-        | RegistryChange::Deleted { subject, version, id } => (subject, *version, *id),
+    match change {
+        RegistryChange::Registered { subject, version, id } => {
+            compare_version(registry, subject, *version, *id, VersionChange::Added).await
+        }
+        RegistryChange::Deleted { subject, version, id } => {
+            compare_version(registry, subject, *version, *id, VersionChange::SoftDeleted).await
+        }
         RegistryChange::Level { subject, before, after } => {
             let now = registry.own_level(subject.as_deref()).await?.map(Level::name);
             let show = |level: Option<&str>| level.unwrap_or("not set").to_owned();
-            return Ok(RestoredValue {
+            Ok(RestoredValue {
                 target: format!("compatibility level of {}", subject.as_deref().unwrap_or("the registry")),
                 object: Target::Named(subject.clone().unwrap_or_default()),
                 now: show(now),
                 then: show(before.as_deref()),
                 is_as_left: now == after.as_deref() || now == before.as_deref(),
-            });
+            })
         }
-    };
+    }
+}
 
+/// Effect of a change on a version of a subject.
+enum VersionChange {
+    Added,
+    SoftDeleted,
+}
+
+/// Compares a version with the result of a change. It is as the change left it only if no later version is registered.
+async fn compare_version(
+    registry: &Registry,
+    subject: &str,
+    version: i32,
+    schema_id: i32,
+    change: VersionChange,
+) -> Result<RestoredValue, OpsError> {
     let target = format!("{subject}@{version}");
-    match registry.version_with(subject, Version::Number(version), Deleted::Included).await {
-        Ok(found) if found.id == id => {}
-        Err(error) if !error.is_not_found() => return Err(error.into()),
-        _ => return Err(OpsError::failed(format!("{target} with schema {id} no longer exists"))),
+    let exists = match registry.version_with(subject, Version::Number(version), Deleted::Included).await {
+        Ok(found) => found.id == schema_id,
+        Err(error) if error.is_not_found() => false,
+        Err(error) => return Err(error.into()),
+    };
+    if !exists {
+        return Err(OpsError::failed(format!("{target} with schema {schema_id} no longer exists")));
     }
 
-    let live = registry.versions(subject, Deleted::Hidden).await?;
-    let is_live = live.contains(&version);
-    let is_newest = live.iter().all(|other| *other <= version);
-    let was_added = matches!(change, RegistryChange::Registered { .. });
+    let registered = registry.versions(subject, Deleted::Hidden).await?;
+    let is_registered = registered.contains(&version);
+    let has_later_versions = registered.iter().any(|other| *other > version);
+    let (has_state_of_change, after_undo) = match change {
+        VersionChange::Added => (is_registered, "soft-deleted"),
+        VersionChange::SoftDeleted => (!is_registered, "registered again as a new version"),
+    };
+
+    let state = if is_registered { "registered" } else { "soft-deleted" };
     Ok(RestoredValue {
         target,
-        object: Target::Named(subject.clone()),
-        now: format!(
-            "{}{}",
-            if is_live { "registered" } else { "soft-deleted" },
-            if is_newest { "" } else { ", with later versions" }
-        ),
-        then: if was_added { "soft-deleted" } else { "registered again as a new version" }.to_owned(),
-        is_as_left: is_live == was_added && is_newest,
+        object: Target::Named(subject.to_owned()),
+        now: if has_later_versions { format!("{state}, with later versions") } else { state.to_owned() },
+        then: after_undo.to_owned(),
+        is_as_left: has_state_of_change && !has_later_versions,
     })
 }
 
