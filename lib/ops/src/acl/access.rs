@@ -41,6 +41,7 @@ pub fn who_can<'a>(
     resource: &Resource,
     knows_subnets: bool,
 ) -> Vec<Access<'a>> {
+    // `decide` fills in the principal and the host.
     let question = AclQuestion {
         principal: "",
         host: "",
@@ -54,6 +55,7 @@ pub fn who_can<'a>(
         verdict(acls, &AclQuestion { principal, host, ..question }, None)
     };
 
+    // An ACL about something that brokers check before can decide too, so its clients are included.
     let checks = std::iter::once(question).chain(preceding_check(&question));
     let clients: BTreeSet<(&str, &str)> = checks
         .flat_map(|check| acls.about(check.resource_type, check.resource_name))
@@ -61,19 +63,23 @@ pub fn who_can<'a>(
         .map(|acl| (acl.principal.as_str(), acl.host.as_str()))
         .collect();
 
-    let access = |(principal, host): (&'a str, &'a str)| {
-        let found = decide(principal, host);
-        let (is_allowed, acl) = match found {
+    let mut entries = Vec::new();
+    for (principal, host) in clients {
+        let decision = decide(principal, host);
+        let (is_allowed, acl) = match decision {
             AclVerdict::Allowed(acl) => (true, acl),
             AclVerdict::Denied(acl) => (false, acl),
-            AclVerdict::NoneMatches | AclVerdict::NoAcls => return None,
+            AclVerdict::NoneMatches | AclVerdict::NoAcls => continue,
         };
-        // A client without an ACL of its own is omitted if the entry of the deciding ACL has the same verdict.
-        let is_own = acl.principal == principal && acl.host == host;
-        let is_listed = is_own || decide(&acl.principal, &acl.host) != found;
-        is_listed.then_some(Access { principal, host, is_allowed, acl })
-    };
-    clients.into_iter().filter_map(access).collect()
+
+        // The deciding ACL may name a more general client, such as `User:*`, which has an entry of its own.
+        let acl_names_this_client = acl.principal == principal && acl.host == host;
+        let repeats_general_entry = !acl_names_this_client && decide(&acl.principal, &acl.host) == decision;
+        if !repeats_general_entry {
+            entries.push(Access { principal, host, is_allowed, acl });
+        }
+    }
+    entries
 }
 
 #[cfg(test)]

@@ -70,40 +70,49 @@ pub fn findings<'a>(
             continue;
         }
 
-        let wider = index.covering(acl);
-        let others = || wider.iter().copied().filter(|other| *other != acl);
-        let duplicate = others().find(|other| {
-            // Roles add "describe" together with "write" on purpose, so an implied operation does not count.
-            let names_operation = other.operation == AclOperation::All || other.operation == acl.operation;
-            // Of two equivalent ACLs, the first one is needed.
-            let takes_precedence = || *other < acl || !index.covering(other).contains(&acl);
-            other.permission == acl.permission && names_operation && takes_precedence()
-        });
-        let denial = others().find(|other| {
-            // A denial affects only its own operation. An ACL that allows "read" still allows "describe" if reading is
-            // denied.
-            let is_whole = other.operation == AclOperation::All || !implies_more(acl.operation);
-            acl.permission == Permission::Allow && other.permission == Permission::Deny && is_whole
-        });
-
-        let is_open_to_everyone = acl.principal == "User:*" && acl.operation != AclOperation::Describe;
-        let covers_everything = acl.operation == AclOperation::All && acl.resource_name == "*";
-        let is_wide = acl.permission == Permission::Allow && (is_open_to_everyone || covers_everything);
-        let is_missing = single_topic(acl).is_some_and(|name| missing_topics.contains(name));
-
-        if let Some(denial) = denial {
+        let mut covering = index.covering(acl);
+        covering.retain(|other| *other != acl);
+        if let Some(denial) = covering.iter().copied().find(|other| overrides(other, acl)) {
             found.push((acl, AclProblem::Overridden(denial.clone())));
-        } else if let Some(duplicate) = duplicate {
-            found.push((acl, AclProblem::Redundant(duplicate.clone())));
+        } else if let Some(other) = covering.iter().copied().find(|other| makes_redundant(other, acl, &index))
+        {
+            found.push((acl, AclProblem::Redundant(other.clone())));
         }
-        if is_wide {
+
+        if is_wide(acl) {
             found.push((acl, AclProblem::Wide));
         }
-        if is_missing {
+        if single_topic(acl).is_some_and(|name| missing_topics.contains(name)) {
             found.push((acl, AclProblem::NoSuchTopic));
         }
     }
     found
+}
+
+/// Returns true if an ACL that covers `acl` denies all that `acl` allows.
+fn overrides(covering: &Acl, acl: &Acl) -> bool {
+    // A denial affects only its own operation. An ACL that allows "read" still allows "describe" if reading is denied.
+    let has_all_operations = covering.operation == AclOperation::All || !implies_more(acl.operation);
+    acl.permission == Permission::Allow && covering.permission == Permission::Deny && has_all_operations
+}
+
+/// Returns true if an ACL that covers `acl` has all of its effect.
+fn makes_redundant(covering: &Acl, acl: &Acl, index: &AclIndex) -> bool {
+    // Roles add "describe" together with "write" on purpose, so an implied operation does not count.
+    let names_operation = covering.operation == AclOperation::All || covering.operation == acl.operation;
+    if covering.permission != acl.permission || !names_operation {
+        return false;
+    }
+
+    // Of two ACLs that cover each other, the first one is needed.
+    covering < acl || !index.covering(covering).contains(&acl)
+}
+
+/// Returns true if an ACL allows everyone more than "describe", or allows all operations on all resources of a type.
+fn is_wide(acl: &Acl) -> bool {
+    let is_open_to_everyone = acl.principal == "User:*" && acl.operation != AclOperation::Describe;
+    let covers_everything = acl.operation == AclOperation::All && acl.resource_name == "*";
+    acl.permission == Permission::Allow && (is_open_to_everyone || covers_everything)
 }
 
 /// Returns true if allowing the operation implies others.

@@ -50,12 +50,9 @@ impl Evidence {
     /// Reads the state of the quorum, and of the partitions with a replica on the nodes to be `stopped`. Fails only if no broker
     /// describes the cluster.
     pub async fn gather(client: &Client, stopped: &BTreeSet<NodeId>) -> Result<Self, OpsError> {
-        client.catch_up(&[]).await;
-        let mut evidence = Self::default();
-        evidence.add(client.list_topics().await?, stopped);
-        evidence.gaps.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
-        evidence.nodes.extend(client.describe_cluster().await?.brokers.iter().map(|broker| broker.id));
+        let mut evidence = Self::from_any_broker(client, stopped).await?;
 
+        // The request for versions only finds the brokers that answer.
         let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
         let wait = client.patience(NODE_WAIT);
         let (quorum, answers) =
@@ -63,40 +60,54 @@ impl Evidence {
         evidence.set_quorum(quorum);
 
         let committed = evidence.quorum.as_ref().and_then(|quorum| quorum.status.high_watermark);
-        // Only these brokers count as in sync: those to stop, and those that confirm their state.
-        let mut counted = stopped.clone();
+        let mut confirming_brokers = BTreeSet::new();
         for (id, answer) in answers {
+            // Nothing depends on a broker that is about to stop, so it may lag or fail to answer.
+            let keeps_running = !stopped.contains(&id);
+            let required_offset = if keeps_running { committed } else { None };
             let topics = match answer {
-                Ok(_) if !stopped.contains(&id) && !is_current(client, id, committed).await => {
-                    Err("it lags behind the controllers, and may be cut off from them".to_owned())
-                }
-                Ok(_) => topics_of(client, id).await.map_err(|error| with_causes(&error)),
+                Ok(_) => current_topics_of(client, id, required_offset).await,
                 Err(unanswered) => Err(unanswered.why),
             };
 
             match topics {
                 Ok(topics) => {
-                    counted.insert(id);
+                    confirming_brokers.insert(id);
                     evidence.add(topics, stopped);
                 }
-                // Nothing depends on a broker that is about to stop.
-                Err(_) if stopped.contains(&id) => {}
-                Err(why) => {
+                Err(why) if keeps_running => {
                     let message = format!("broker {id} cannot confirm the state of its replicas: {why}");
                     evidence.gaps.push(no_answer(&format!("broker {id}"), message));
                 }
+                Err(_) => {}
             }
         }
 
+        // A broker that keeps running counts as in sync only if it has confirmed its state.
         for partition in evidence.partitions.values_mut() {
-            partition.isr.retain(|id| counted.contains(id));
+            partition.isr.retain(|id| stopped.contains(id) || confirming_brokers.contains(id));
         }
         evidence.read_min_isr(client).await;
         Ok(evidence)
     }
 
+    /// Reads the nodes and the partitions as one broker reports them. Topics that this user may not describe are a gap.
+    async fn from_any_broker(client: &Client, stopped: &BTreeSet<NodeId>) -> Result<Self, OpsError> {
+        client.catch_up(&[]).await;
+        let mut evidence = Self::default();
+        evidence.add(client.list_topics().await?, stopped);
+        if let Some(hidden) = client.hidden(Listing::Topics).await {
+            evidence.gaps.push(hidden_failure(&hidden));
+        }
+
+        let brokers = client.describe_cluster().await?.brokers;
+        evidence.nodes.extend(brokers.iter().map(|broker| broker.id));
+        Ok(evidence)
+    }
+
     /// Merges the metadata of one broker into the evidence. Keeps only the partitions with a replica to be `stopped`.
     fn add(&mut self, topics: Vec<Topic>, stopped: &BTreeSet<NodeId>) {
+        // The gap is added only as the first one, so the metadata of further brokers does not repeat it.
         if self.gaps.is_empty()
             && topics.iter().flat_map(|topic| &topic.partitions).any(Partition::hides_replicas)
         {
@@ -113,17 +124,12 @@ impl Evidence {
                 if !partition.replicas.iter().any(|id| stopped.contains(id)) {
                     continue;
                 }
+
                 let name = TopicPartition::new(topic.name.as_str(), partition.id);
-                let Some(known) = self.partitions.get_mut(&name) else {
+                if let Some(known) = self.partitions.get_mut(&name) {
+                    merge_isr(&mut known.isr, &partition.isr, stopped);
+                } else {
                     self.partitions.insert(name, partition);
-                    continue;
-                };
-                // In doubt, a replica to stop is in sync, and any other one is not.
-                known.isr.retain(|id| stopped.contains(id) || partition.isr.contains(id));
-                for id in partition.isr.iter().filter(|id| stopped.contains(id)) {
-                    if !known.isr.contains(id) {
-                        known.isr.push(*id);
-                    }
                 }
             }
         }
@@ -159,17 +165,35 @@ impl Evidence {
     }
 }
 
+/// Merges the ISR that another broker reports, and assumes the worst. A replica to be `stopped` is in sync if any broker
+/// reports it so, and another replica only if all do.
+fn merge_isr(isr: &mut Vec<NodeId>, reported: &[NodeId], stopped: &BTreeSet<NodeId>) {
+    isr.retain(|id| stopped.contains(id) || reported.contains(id));
+    for id in reported {
+        if stopped.contains(id) && !isr.contains(id) {
+            isr.push(*id);
+        }
+    }
+}
+
 fn no_answer(target: &str, message: String) -> Failure {
     let failure = Failure::new(ErrorClass::TimedOut.name(), target, message).hint("see `kr doctor`");
     Failure { kind: Kind::Unreachable, ..failure }
 }
 
-/// Returns false if a broker does not apply the committed metadata. The controller is about to fence such a broker.
-async fn is_current(client: &Client, broker: NodeId, committed: Option<Offset>) -> bool {
-    match committed {
-        Some(committed) => client.has_applied(Route::Broker(broker), committed).await,
-        None => true,
+/// Returns the topics as one broker reports them, or the reason why it cannot. It must have applied the metadata up to
+/// `required_offset`. The controller is about to fence a broker that does not apply the committed metadata.
+async fn current_topics_of(
+    client: &Client,
+    broker: NodeId,
+    required_offset: Option<Offset>,
+) -> Result<Vec<Topic>, String> {
+    if let Some(offset) = required_offset
+        && !client.has_applied(Route::Broker(broker), offset).await
+    {
+        return Err("it lags behind the controllers, and may be cut off from them".to_owned());
     }
+    topics_of(client, broker).await.map_err(|error| with_causes(&error))
 }
 
 async fn topics_of(client: &Client, broker: NodeId) -> Result<Vec<Topic>, Error> {
@@ -199,17 +223,15 @@ async fn confirmed_quorum(
         let mut margin = FaultTolerance::of(&status, None);
 
         let leader = status.voters.iter().find(|voter| Some(voter.id) == status.leader);
-        // Kafka reports the times of fetches since version 3.3.
+        // The start is the first fetch time that the leader reports for itself. Kafka reports these since version 3.3.
         began_ms = began_ms.or(leader.and_then(|leader| leader.last_fetch_ms));
-        let stops_voter = status.voters.iter().any(|voter| stopped.contains(&voter.id));
-        // `None` requires no proof, because no time of a fetch is less than it.
-        let proof_ms = if stops_voter { began_ms.map(|ms| ms.saturating_add(FETCH_WAIT_MS)) } else { None };
 
-        let not_fetched =
-            status.voters.iter().filter(|voter| voter.last_fetch_ms < proof_ms).map(|voter| voter.id);
-        let needs_proof =
-            |id: &NodeId| Some(*id) != status.leader && !stopped.contains(id) && !margin.lost.contains(id);
-        let unconfirmed: Vec<NodeId> = not_fetched.filter(needs_proof).collect();
+        let stops_voter = status.voters.iter().any(|voter| stopped.contains(&voter.id));
+        let mut unconfirmed = Vec::new();
+        if stops_voter && let Some(began_ms) = began_ms {
+            unconfirmed = followers_without_fetch(&status, began_ms.saturating_add(FETCH_WAIT_MS));
+            unconfirmed.retain(|id| !stopped.contains(id) && !margin.lost.contains(id));
+        }
 
         if unconfirmed.is_empty() || Instant::now() >= end {
             margin.lost.extend(unconfirmed);
@@ -217,6 +239,15 @@ async fn confirmed_quorum(
         }
         sleep(VOTERS_POLL).await;
     }
+}
+
+/// Returns the voters other than the leader that have not fetched since a time.
+fn followers_without_fetch(status: &QuorumStatus, since_ms: i64) -> Vec<NodeId> {
+    let followers = status.voters.iter().filter(|voter| Some(voter.id) != status.leader);
+    followers
+        .filter(|voter| voter.last_fetch_ms.is_none_or(|ms| ms < since_ms))
+        .map(|voter| voter.id)
+        .collect()
 }
 
 #[cfg(test)]

@@ -136,25 +136,25 @@ fn compare(
     let mut rows = Vec::new();
     for name in names {
         match (left.get(name), right.get(name)) {
-            (Some(ours), Some(theirs)) => {
-                let keys: BTreeSet<&String> = ours.keys().chain(theirs.keys()).collect();
+            (Some(left_values), Some(right_values)) => {
+                let keys: BTreeSet<&String> = left_values.keys().chain(right_values.keys()).collect();
                 for key in keys {
-                    let our = ours.get(key);
-                    let their = theirs.get(key);
+                    let left = left_values.get(key);
+                    let right = right_values.get(key);
                     // Defaults may differ between versions, so a value is compared only if it is set in one of the
                     // clusters.
-                    let is_set = [our, their].into_iter().flatten().any(|fact| fact.is_set);
-                    let value = |fact: Option<&compared_cluster::ObjectValue>| {
-                        fact.and_then(|fact| fact.value.clone())
-                    };
-                    if is_set && value(our) != value(their) {
-                        rows.push(row(name, Some(key), value(our), value(their)));
+                    let is_set =
+                        left.is_some_and(|left| left.is_set) || right.is_some_and(|right| right.is_set);
+                    let left_value = left.and_then(|left| left.value.as_ref());
+                    let right_value = right.and_then(|right| right.value.as_ref());
+                    if is_set && left_value != right_value {
+                        rows.push(row(name, Some(key), left_value.cloned(), right_value.cloned()));
                     }
                 }
             }
             // If a topic exists in only one cluster, its configs are not listed separately.
             _ if section == Section::Configs => {}
-            (ours, theirs) => rows.push(row(name, None, ours.map(summary), theirs.map(summary))),
+            (left, right) => rows.push(row(name, None, left.map(summary), right.map(summary))),
         }
     }
     rows

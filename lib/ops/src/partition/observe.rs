@@ -21,9 +21,10 @@ pub async fn replicas(
     partitions: &[TopicPartition],
     silent: &BTreeSet<NodeId>,
 ) -> Replicas {
-    let known: BTreeMap<&str, &Topic> = topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
-    let partition = |topic_partition: &TopicPartition| {
-        known.get(&*topic_partition.topic).and_then(|topic| topic.partition(topic_partition.partition))
+    let topics_by_name: BTreeMap<&str, &Topic> =
+        topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
+    let metadata_of = |topic_partition: &TopicPartition| {
+        topics_by_name.get(&*topic_partition.topic)?.partition(topic_partition.partition)
     };
 
     let fenced: BTreeMap<NodeId, Option<bool>> = match client.describe_cluster().await {
@@ -35,7 +36,8 @@ pub async fn replicas(
 
     let mut by_broker: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
     for topic_partition in partitions {
-        for node in partition(topic_partition).into_iter().flat_map(|partition| &partition.replicas) {
+        let Some(partition) = metadata_of(topic_partition) else { continue };
+        for node in &partition.replicas {
             if live.contains(node) {
                 by_broker.entry(*node).or_default().push(topic_partition.clone());
             }
@@ -46,24 +48,15 @@ pub async fn replicas(
     let names: Vec<String> = topics.iter().map(|topic| topic.name.clone()).collect();
     let (ends, dirs) =
         tokio::join!(ends(client, by_broker), client.describe_log_dirs(&brokers, Some(&names)));
-    let dirs = dirs_by_replica(dirs);
+    let answers = BrokerAnswers { ends, dirs: dirs_by_replica(dirs), fenced, live, silent };
 
-    let rows_of = |topic_partition: &TopicPartition| {
-        let partition = partition(topic_partition)?;
-        let observe = |node: &NodeId| {
-            let row = replica_row(topic_partition, partition, *node, &ends, &dirs, &fenced, &live);
-            let trouble = silent.contains(node).then(|| "no answer".to_owned());
-            ReplicaRow { trouble: trouble.or(row.trouble), ..row }
-        };
-        let mut rows: Vec<ReplicaRow> = partition.replicas.iter().map(observe).collect();
-
-        let leader_end = rows.iter().find(|row| row.leader).and_then(|row| row.end_offset);
-        for row in &mut rows {
-            row.behind = leader_end.zip(row.end_offset).map(|(leader, own)| (leader - own).max(0));
+    let mut replicas = Replicas::new();
+    for topic_partition in partitions {
+        if let Some(partition) = metadata_of(topic_partition) {
+            replicas.insert(topic_partition.clone(), answers.rows(topic_partition, partition));
         }
-        Some((topic_partition.clone(), rows))
-    };
-    partitions.iter().filter_map(rows_of).collect()
+    }
+    replicas
 }
 
 type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, kr_client::Error>>;
@@ -75,38 +68,62 @@ struct Dirs {
     trouble: BTreeMap<NodeId, String>,
 }
 
-/// Combines the answers about the replica on one broker. The caller fills in `behind`.
-fn replica_row(
-    topic_partition: &TopicPartition,
-    partition: &Partition,
-    node: NodeId,
-    ends: &ReplicaEnds,
-    dirs: &Dirs,
-    fenced: &BTreeMap<NodeId, Option<bool>>,
-    live: &BTreeSet<NodeId>,
-) -> ReplicaRow {
-    let key = (node, topic_partition.clone());
-    let end = ends.get(&key);
-    let dir = dirs.replicas.get(&key);
-    let is_fenced = fenced.get(&node).copied().flatten();
-    // A replica that no directory lists is assumed to be in the broker's failed one, if there is one.
-    let failed_dir = if dir.is_none() { dirs.trouble.get(&node).cloned() } else { None };
-    let error = end.and_then(|end| end.as_ref().err());
+/// State of the brokers, and their answers about their replicas.
+struct BrokerAnswers<'a> {
+    ends: ReplicaEnds,
+    dirs: Dirs,
+    fenced: BTreeMap<NodeId, Option<bool>>,
+    /// Brokers that the cluster lists, except the silent ones.
+    live: BTreeSet<NodeId>,
+    /// Brokers that were not asked, because they are known not to answer.
+    silent: &'a BTreeSet<NodeId>,
+}
 
-    ReplicaRow {
-        broker: node.0,
-        leader: partition.leader == Some(node),
-        in_sync: partition.isr.contains(&node),
-        alive: live.contains(&node) && is_fenced != Some(true),
-        fenced: is_fenced,
-        end_offset: end.and_then(|end| end.as_ref().ok()).copied(),
-        behind: None,
-        bytes: dir.map(|(_, bytes)| *bytes),
-        directory: dir.map(|(path, _)| path.clone()),
-        has_failed: failed_dir.is_some()
-            || error.is_some_and(|error| error.code() == Some(ErrorCode::KAFKA_STORAGE_ERROR)),
-        is_offline: partition.offline.contains(&node),
-        trouble: failed_dir.or_else(|| error.map(|error| with_causes(error))),
+impl BrokerAnswers<'_> {
+    /// Returns the replicas of a partition, each with its distance from the leader.
+    fn rows(&self, topic_partition: &TopicPartition, partition: &Partition) -> Vec<ReplicaRow> {
+        let mut rows: Vec<ReplicaRow> =
+            partition.replicas.iter().map(|node| self.row(topic_partition, partition, *node)).collect();
+
+        let leader_end = rows.iter().find(|row| row.leader).and_then(|row| row.end_offset);
+        for row in &mut rows {
+            row.behind = leader_end.zip(row.end_offset).map(|(leader_end, end)| (leader_end - end).max(0));
+        }
+        rows
+    }
+
+    /// Combines the answers about the replica on one broker. The caller fills in `behind`.
+    fn row(&self, topic_partition: &TopicPartition, partition: &Partition, node: NodeId) -> ReplicaRow {
+        let key = (node, topic_partition.clone());
+        let end = self.ends.get(&key);
+        let dir = self.dirs.replicas.get(&key);
+        let is_fenced = self.fenced.get(&node).copied().flatten();
+
+        // A replica that no directory lists is assumed to be in the broker's failed one, if there is one.
+        let dir_error = if dir.is_none() { self.dirs.trouble.get(&node).cloned() } else { None };
+        let end_error = end.and_then(|end| end.as_ref().err());
+        let has_failed = dir_error.is_some()
+            || end_error.is_some_and(|error| error.code() == Some(ErrorCode::KAFKA_STORAGE_ERROR));
+        let trouble = if self.silent.contains(&node) {
+            Some("no answer".to_owned())
+        } else {
+            dir_error.or_else(|| end_error.map(|error| with_causes(error)))
+        };
+
+        ReplicaRow {
+            broker: node.0,
+            leader: partition.leader == Some(node),
+            in_sync: partition.isr.contains(&node),
+            alive: self.live.contains(&node) && is_fenced != Some(true),
+            fenced: is_fenced,
+            end_offset: end.and_then(|end| end.as_ref().ok()).copied(),
+            behind: None,
+            bytes: dir.map(|(_, bytes)| *bytes),
+            directory: dir.map(|(path, _)| path.clone()),
+            has_failed,
+            is_offline: partition.offline.contains(&node),
+            trouble,
+        }
     }
 }
 

@@ -99,42 +99,44 @@ pub async fn requested_positions(
     source: &Source,
     choices: &[TopicChoice],
     all_topics: bool,
-    standing: BTreeMap<String, ChangeableGroup>,
+    groups: BTreeMap<String, ChangeableGroup>,
 ) -> Result<(BTreeMap<String, RequestedPositions>, Vec<Failure>), OpsError> {
     let ((offsets, mut failures), resolved) =
-        tokio::join!(changes::offsets_of(client, &standing), topics::resolve(client, choices));
-    let (named, more) = resolved?;
-    failures.extend(more);
+        tokio::join!(changes::offsets_of(client, &groups), topics::resolve(client, choices));
+    let (chosen_partitions, missing_partitions) = resolved?;
+    failures.extend(missing_partitions);
 
     // Positions are looked up once for all groups.
     let mut shared_positions = BTreeMap::new();
     if let Source::Position(target) = source {
-        let mut partitions = named;
+        let mut partitions = chosen_partitions;
         if all_topics {
             partitions.extend(offsets.values().flat_map(Offsets::keys).cloned());
         }
-        let (positions, more) = positions_in(client, target, &partitions).await;
-        failures.extend(more);
+        let (positions, failed_lookups) = positions_in(client, target, &partitions).await;
+        failures.extend(failed_lookups);
         shared_positions = positions;
     }
 
     let mut wanted = BTreeMap::new();
     for (group, offsets) in offsets {
-        let Some(standing) = standing.get(&group).cloned() else { continue };
+        let Some(standing) = groups.get(&group).cloned() else { continue };
         let positions = match source {
             Source::Position(_) if all_topics => offsets
                 .keys()
                 .filter_map(|partition| Some((partition.clone(), *shared_positions.get(partition)?)))
                 .collect(),
             Source::Position(_) => shared_positions.clone(),
-            Source::Group(others) => {
-                let exactly = others.iter().map(|(partition, other)| (partition.clone(), other.offset.0));
-                chosen(exactly, choices)
+            Source::Group(source_offsets) => {
+                let copied = source_offsets
+                    .iter()
+                    .map(|(partition, committed)| (partition.clone(), committed.offset.0));
+                chosen(copied, choices)
             }
             Source::File(file) => {
                 // Offsets without a group apply to every group.
-                let own = file.get(&Some(group.clone())).into_iter().chain(file.get(&None)).flatten();
-                chosen(own.map(|(partition, offset)| (partition.clone(), *offset)), choices)
+                let listed = file.get(&Some(group.clone())).into_iter().chain(file.get(&None)).flatten();
+                chosen(listed.map(|(partition, offset)| (partition.clone(), *offset)), choices)
             }
         };
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
