@@ -134,6 +134,13 @@ fn set_group(args: &mut ConsumeArgs, properties: &mut ConsoleProperties) -> Resu
     Ok(())
 }
 
+/// Value of `auto.offset.reset`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OffsetReset {
+    Earliest,
+    Latest,
+}
+
 /// Applies `isolation.level`. Unless an option sets the start, also applies `--from-beginning` and `auto.offset.reset`.
 fn set_range(
     args: &mut ConsumeArgs,
@@ -148,19 +155,20 @@ fn set_range(
     let levels = "read_committed or read_uncommitted";
     args.uncommitted |= properties.parsed("isolation.level", levels, is_uncommitted)? == Some(true);
 
-    let is_end = |name: &str| match name {
-        "earliest" | "smallest" | "beginning" => Some(false),
-        "latest" | "largest" | "end" => Some(true),
+    let parse_reset = |name: &str| match name {
+        "earliest" | "smallest" | "beginning" => Some(OffsetReset::Earliest),
+        "latest" | "largest" | "end" => Some(OffsetReset::Latest),
         _ => None,
     };
-    let starts_at_end = properties.parsed("auto.offset.reset", "earliest, latest, or --offset", is_end)?;
+    let reset = properties.parsed("auto.offset.reset", "earliest, latest, or --offset", parse_reset)?;
+
     let has_start = args.offset.is_some() || args.tail.is_some() || args.share.is_some();
     if has_start {
         return Ok(());
     }
-    if args.habits.from_beginning || starts_at_end == Some(false) {
+    if args.habits.from_beginning || reset == Some(OffsetReset::Earliest) {
         args.offset = Some("start".to_owned());
-    } else if starts_at_end == Some(true) {
+    } else if reset == Some(OffsetReset::Latest) {
         args.offset = Some("end".to_owned());
         if !args.follow && args.group.is_none() {
             context

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use kr_records::decode::TOPICS;
 use kr_records::output::RecordOutput;
 use kr_records::schemas::{DecoderOptions, RecordDecoder, RecordField};
+use kr_registry::Registry;
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
@@ -31,27 +32,31 @@ pub async fn prepare(
     // A key that is stored with a schema matches `--key` only after it is decoded.
     let may_miss_keys =
         args.key.is_some() && !args.raw && options.registry.is_none() && !args.schemas.describes_data();
-    if may_miss_keys && let Some(registry) = context.optional_registry() {
-        for topic in topics {
-            match registry.has_subject(&RecordField::Key.subject(topic)).await {
-                Ok(true) => {
-                    output.find_key_with(RecordDecoder::new(DecoderOptions {
-                        registry: Some(registry),
-                        ..options
-                    }));
-                    return Ok(());
-                }
-                Err(error) if error.is_unavailable() => {
-                    context.warn(&format!("warning: --key compares only stored bytes: {error}"));
-                    break;
-                }
-                Ok(false) | Err(_) => {}
+    if may_miss_keys
+        && let Some(registry) = context.optional_registry()
+        && has_key_schema(&registry, topics, context).await
+    {
+        output.find_key_with(RecordDecoder::new(DecoderOptions { registry: Some(registry), ..options }));
+    } else {
+        output.decoder = RecordDecoder::new(options);
+    }
+    Ok(())
+}
+
+/// Returns true if the registry has a schema for the keys of one of the topics. If it is unavailable, warns and returns
+/// false.
+async fn has_key_schema(registry: &Registry, topics: &[Arc<str>], context: &mut Context) -> bool {
+    for topic in topics {
+        match registry.has_subject(&RecordField::Key.subject(topic)).await {
+            Ok(true) => return true,
+            Err(error) if error.is_unavailable() => {
+                context.warn(&format!("warning: --key compares only stored bytes: {error}"));
+                return false;
             }
+            Ok(false) | Err(_) => {}
         }
     }
-
-    output.decoder = RecordDecoder::new(options);
-    Ok(())
+    false
 }
 
 /// Prints a summary of the records that were not decoded, and says how to decode them if it was not tried.

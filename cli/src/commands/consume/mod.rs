@@ -16,6 +16,7 @@ mod partitions;
 mod run;
 pub mod share;
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -206,6 +207,10 @@ impl ConsumeArgs {
         if self.uncommitted { IsolationLevel::ReadUncommitted } else { IsolationLevel::ReadCommitted }
     }
 
+    fn consumer_options(&self) -> ConsumerOptions {
+        ConsumerOptions { isolation: self.isolation(), rack: self.rack.clone(), ..ConsumerOptions::default() }
+    }
+
     /// Returns the bytes of `--key`, if the key has no schema.
     fn stored_key(&self) -> Result<Option<Vec<u8>>, CliError> {
         self.key.as_ref().map(|key| number::stored_key(key, self.schemas.numbers().key)).transpose()
@@ -260,54 +265,11 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
     let topics = topics(&args, context).await?;
     let mut run = start(&mut args, filter, &topics, context).await?;
     let client = context.client_for(args.operations()).await?;
-    let options = ConsumerOptions {
-        isolation: args.isolation(),
-        rack: args.rack.clone(),
-        ..ConsumerOptions::default()
-    };
 
-    let deadline = deadline(&args, window, now);
-    let reading = async {
-        let topics = readable_topics(&client, &topics, &mut run, context).await?;
-        let names = topics.iter().map(|(name, _)| Arc::clone(name)).collect();
-        if let Some(group) = &args.share {
-            return share::read_as_share_member(&client, group, names, &args, &mut run, context).await;
-        }
-
-        match &args.group {
-            Some(group) => {
-                let defaults = GroupOptions::new(group, names);
-                let options = GroupOptions {
-                    join_timeout: context.global.timeout.unwrap_or(defaults.join_timeout),
-                    session_timeout: args.console.session_timeout.unwrap_or(defaults.session_timeout),
-                    rebalance_timeout: args.console.rebalance_timeout.unwrap_or(defaults.rebalance_timeout),
-                    start: window.start,
-                    to_the_end: !args.follow,
-                    instance_id: args.instance_id.clone(),
-                    consumer: options,
-                    ..defaults
-                };
-                run.read_group(GroupConsumer::new(&client, options), args.commit, context).await
-            }
-            None => {
-                let selection = PartitionSelection { args: &args, window, launch: now };
-                // The warning that `--key` skips partitions comes first if the run has no end, and otherwise only if it finds
-                // nothing.
-                if args.follow {
-                    selection.explain_key(&topics, context);
-                }
-                let end =
-                    read_without_group(&client, &selection, &topics, options, &mut run, context).await?;
-                if !args.follow && end == EndReason::Reached && run.output.count() == 0 {
-                    selection.explain_key(&topics, context);
-                }
-                Ok(end)
-            }
-        }
-    };
+    let selection = PartitionSelection { args: &args, window, launch: now };
     let end = tokio::select! {
-        end = reading => end?,
-        () = deadline => EndReason::Reached,
+        end = read_topics(&client, &selection, &topics, &mut run, context) => end?,
+        () = deadline(&args, window, now) => EndReason::Reached,
     };
 
     run.finish(end, context)?;
@@ -319,6 +281,47 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
         context.note("no offsets were committed, so the group will read these records again; use --commit");
     }
     Ok(if end == EndReason::Interrupted { Exit::INTERRUPTED } else { run.exit() })
+}
+
+/// Reads the topics as a member of a share group, of a consumer group, or without a group.
+async fn read_topics(
+    client: &Client,
+    selection: &PartitionSelection<'_>,
+    topics: &[Arc<str>],
+    run: &mut Run,
+    context: &mut Context,
+) -> Result<EndReason, CliError> {
+    let args = selection.args;
+    let topics = readable_topics(client, topics, run, context).await?;
+    let names = topics.iter().map(|(name, _)| Arc::clone(name)).collect();
+    if let Some(group) = &args.share {
+        return share::read_as_share_member(client, group, names, args, run, context).await;
+    }
+
+    if let Some(group) = &args.group {
+        let defaults = GroupOptions::new(group, names);
+        let options = GroupOptions {
+            join_timeout: context.global.timeout.unwrap_or(defaults.join_timeout),
+            session_timeout: args.console.session_timeout.unwrap_or(defaults.session_timeout),
+            rebalance_timeout: args.console.rebalance_timeout.unwrap_or(defaults.rebalance_timeout),
+            start: selection.window.start,
+            to_the_end: !args.follow,
+            instance_id: args.instance_id.clone(),
+            consumer: args.consumer_options(),
+            ..defaults
+        };
+        return run.read_group(GroupConsumer::new(client, options), args.commit, context).await;
+    }
+
+    // The warning that `--key` skips partitions comes first if the run has no end, and otherwise only if it finds nothing.
+    if args.follow {
+        selection.explain_key(&topics, context);
+    }
+    let end = read_without_group(client, selection, &topics, run, context).await?;
+    if !args.follow && end == EndReason::Reached && run.output.count() == 0 {
+        selection.explain_key(&topics, context);
+    }
+    Ok(end)
 }
 
 /// Creates the run. If keys have a schema, `--key` no longer selects a partition, because its bytes are unknown.
@@ -341,24 +344,28 @@ async fn start(
         decoding::prepare(args, topics, &mut output, context).await?;
     }
 
-    let mut run = Run::new(output, args.follow, args.commit || args.share.is_some());
-    if args.key.is_some() {
-        for topic in topics {
-            match run.output.decoder.decodes_keys_of(topic).await {
-                Ok(false) => {}
-                Ok(true) => {
-                    // With this partitioner, all partitions are searched.
-                    args.partitioner = PartitionerArg::Random;
-                    break;
-                }
-                Err(error) => {
-                    run.lose_registry(error, context)?;
-                    break;
-                }
+    let commits = args.commit || args.share.is_some();
+    let mut run = Run::new(output, args.follow, commits);
+    if args.key.is_some() && decodes_keys(&mut run, topics, context).await? {
+        // With this partitioner, all partitions are searched.
+        args.partitioner = PartitionerArg::Random;
+    }
+    Ok(run)
+}
+
+/// Returns true if the run decodes the keys of one of the topics. A failure of the registry ends the search.
+async fn decodes_keys(run: &mut Run, topics: &[Arc<str>], context: &mut Context) -> Result<bool, CliError> {
+    for topic in topics {
+        match run.output.decoder.decodes_keys_of(topic).await {
+            Ok(false) => {}
+            Ok(true) => return Ok(true),
+            Err(error) => {
+                run.lose_registry(error, context)?;
+                return Ok(false);
             }
         }
     }
-    Ok(run)
+    Ok(false)
 }
 
 /// Returns the topics with these names, or those that match the pattern.
@@ -389,50 +396,18 @@ async fn read_without_group(
     client: &Client,
     selection: &PartitionSelection<'_>,
     topics: &[SizedTopic],
-    options: ConsumerOptions,
     run: &mut Run,
     context: &mut Context,
 ) -> Result<EndReason, CliError> {
     let args = selection.args;
+    let options = args.consumer_options();
     let mut plans = selection.plans(topics)?;
     check_start(client, args, &plans, selection.window.start, options.isolation).await?;
 
-    if let Some(count) = args.tail {
-        let select = async |record: &RecordRef<'_>| {
-            // `--tail` does not commit, so an unavailable registry is only reported.
-            let _ = run.load_schemas(record, context).await;
-            run.output.selects(record).then(|| record.to_record())
-        };
-        let found = tokio::select! {
-            found = newest::find(client, &plans, count, &options, select) => found?,
-            () = crate::process::signals::interrupted() => return Ok(EndReason::Interrupted),
-        };
-        let is_enough = tokio::select! {
-            is_enough = run.print_newest(&found.records, context) => is_enough?,
-            () = crate::process::signals::interrupted() => return Ok(EndReason::Interrupted),
-        };
-
-        // A run that follows reports these errors when the partition remains unavailable.
-        if is_enough || !args.follow {
-            for (partition, error) in &found.lost {
-                run.lose(partition, error, context);
-            }
-        }
-        if is_enough {
-            return Ok(EndReason::Counted);
-        }
-        if !args.follow {
-            for (partition, notice) in found.notices {
-                run.notice(partition, notice, context);
-            }
-            return Ok(EndReason::Reached);
-        }
-
-        // Follow from where the search for the newest records ended.
-        for plan in &mut plans {
-            plan.start =
-                found.ends.get(&plan.topic_partition).map_or(StartAt::Latest, |end| StartAt::Offset(*end));
-        }
+    if let Some(count) = args.tail
+        && let ControlFlow::Break(end) = print_tail(client, args, count, &mut plans, run, context).await?
+    {
+        return Ok(end);
     }
 
     if args.latest_per_key {
@@ -456,6 +431,52 @@ async fn read_without_group(
         latest::warn_of_unseen(run, context);
     }
     Ok(end)
+}
+
+/// Prints the newest `count` records. If the run continues afterwards, moves the start of each plan to the offset at which
+/// the search ended.
+async fn print_tail(
+    client: &Client,
+    args: &ConsumeArgs,
+    count: usize,
+    plans: &mut [ReadPlan],
+    run: &mut Run,
+    context: &mut Context,
+) -> Result<ControlFlow<EndReason>, CliError> {
+    let options = args.consumer_options();
+    let select = async |record: &RecordRef<'_>| {
+        // `--tail` does not commit, so an unavailable registry is only reported.
+        let _ = run.load_schemas(record, context).await;
+        run.output.selects(record).then(|| record.to_record())
+    };
+    let found = tokio::select! {
+        found = newest::find(client, plans, count, &options, select) => found?,
+        () = crate::process::signals::interrupted() => return Ok(ControlFlow::Break(EndReason::Interrupted)),
+    };
+    let is_limit_reached = tokio::select! {
+        is_limit_reached = run.print_newest(&found.records, context) => is_limit_reached?,
+        () = crate::process::signals::interrupted() => return Ok(ControlFlow::Break(EndReason::Interrupted)),
+    };
+
+    // A run that continues reports a partition later, if it remains unavailable.
+    if args.follow && !is_limit_reached {
+        for plan in plans {
+            plan.start =
+                found.ends.get(&plan.topic_partition).map_or(StartAt::Latest, |end| StartAt::Offset(*end));
+        }
+        return Ok(ControlFlow::Continue(()));
+    }
+
+    for (partition, error) in &found.lost {
+        run.lose(partition, error, context);
+    }
+    if is_limit_reached {
+        return Ok(ControlFlow::Break(EndReason::Counted));
+    }
+    for (partition, notice) in found.notices {
+        run.notice(partition, notice, context);
+    }
+    Ok(ControlFlow::Break(EndReason::Reached))
 }
 
 /// Rejects an offset that looks like a time in seconds, because it would read nothing.

@@ -65,6 +65,13 @@ enum PrintResult {
     Unreadable,
 }
 
+/// State of the periodic commits of a group member.
+struct CommitSchedule {
+    /// True if there may be positions to commit.
+    is_pending: bool,
+    last_attempt: Instant,
+}
+
 /// State of a run.
 #[derive(Debug)]
 pub struct Run {
@@ -304,14 +311,12 @@ impl Run {
         commits: bool,
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
-        let mut committed_at = Instant::now();
-        let mut is_commit_pending = false;
+        let mut schedule = CommitSchedule { is_pending: false, last_attempt: Instant::now() };
         while let Some(event) = member.next().await? {
             match event {
                 GroupEvent::Assigned(partitions) => {
-                    self.positions.retain(|partition, _| member.has_kept(partition));
-                    self.hidden.clear();
-                    is_commit_pending = commits;
+                    self.forget_previous_assignment(member);
+                    schedule.is_pending = commits;
                     context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
                 }
                 GroupEvent::Revoking => {
@@ -324,19 +329,16 @@ impl Run {
                     match self.print(&chunk, Some(&mut *member), context).await? {
                         PrintResult::Enough => return Ok(EndReason::Counted),
                         PrintResult::CutShort => {
-                            // The rest of the chunk no longer belongs to the member.
-                            let printed = self.positions.get(&chunk.topic_partition).copied();
-                            member.put_back(&chunk, printed.map_or(chunk.from, |next| next.max(chunk.from)));
+                            self.put_back_unprinted(&chunk, member);
                             continue;
                         }
                         PrintResult::Unreadable => member.finish(&chunk.topic_partition),
                         PrintResult::All => {}
                     }
 
-                    is_commit_pending = commits;
-                    if commits && committed_at.elapsed() >= COMMIT_INTERVAL {
-                        is_commit_pending = !self.commit(member, context).await?;
-                        committed_at = Instant::now();
+                    schedule.is_pending = commits;
+                    if schedule.is_pending && schedule.last_attempt.elapsed() >= COMMIT_INTERVAL {
+                        self.commit_pending(&mut schedule, member, context).await?;
                     }
                 }
                 GroupEvent::Delayed(error) => {
@@ -344,14 +346,41 @@ impl Run {
                 }
                 GroupEvent::Idle => {
                     // Commit the last printed records even if no others follow.
-                    if is_commit_pending {
-                        is_commit_pending = !self.commit(member, context).await?;
-                        committed_at = Instant::now();
+                    if schedule.is_pending {
+                        self.commit_pending(&mut schedule, member, context).await?;
                     }
                 }
             }
         }
         Ok(EndReason::Reached)
+    }
+
+    /// Forgets the positions of the partitions that a rebalance has taken from the member, and all open transactions.
+    fn forget_previous_assignment(&mut self, member: &GroupConsumer) {
+        self.positions.retain(|partition, _| member.has_kept(partition));
+        self.hidden.clear();
+    }
+
+    /// Gives the records of a chunk that were not printed back to the member, which returns them again if it keeps the
+    /// partition.
+    fn put_back_unprinted(&self, chunk: &Chunk, member: &mut GroupConsumer) {
+        let first_unprinted = match self.positions.get(&chunk.topic_partition) {
+            Some(position) => chunk.from.max(*position),
+            None => chunk.from,
+        };
+        member.put_back(chunk, first_unprinted);
+    }
+
+    /// Commits the positions, and restarts the interval. After a temporary failure, the commit stays pending.
+    async fn commit_pending(
+        &self,
+        schedule: &mut CommitSchedule,
+        member: &mut GroupConsumer,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        let is_committed = self.commit(member, context).await?;
+        *schedule = CommitSchedule { is_pending: !is_committed, last_attempt: Instant::now() };
+        Ok(())
     }
 
     /// Commits the positions. If this fails temporarily, prints the error and returns false, so that a run that follows
