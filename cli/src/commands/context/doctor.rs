@@ -153,32 +153,17 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     super::choose(args.name.as_deref(), context)?;
     let options = context.client_options()?;
     let bootstrap = options.bootstrap.iter().map(|address| (address.clone(), None)).collect();
-    let probes = all(bootstrap, &options).await;
+    let probes = probe_all(bootstrap, &options).await;
     let (advertised, cluster_ids) = cluster_of(&probes);
+    let reached_bootstrap =
+        probes.iter().find(|(_, _, probe)| probe.cluster.is_some()).map(|(address, _, _)| address.clone());
 
-    let mut rows: Vec<Broker> = Vec::new();
-    let mut reached = Vec::new();
-    let probed: Vec<Address> = probes.iter().map(|(address, _, _)| address.clone()).collect();
-    for (address, _, probe) in probes {
-        let node = advertised.iter().find(|(_, known)| **known == address).map(|(id, _)| *id);
-        if probe.cluster.is_some() {
-            reached.push(address.clone());
-        }
-        rows.push(row(&address, node, "bootstrap", probe));
-    }
+    let mut rows = bootstrap_rows(probes, &advertised);
+    rows.extend(other_broker_rows(&advertised, &options).await);
 
-    let others = advertised.clone().into_iter().filter(|(_, address)| !probed.contains(address));
-    let others = others.take(MAX_BROKERS).map(|(id, address)| (address, Some(id))).collect();
-    for (address, node, probe) in all(others, &options).await {
-        let mut row = row(&address, node, "advertised", probe);
-        if let Some(finding) = row.findings.first_mut() {
-            finding.push_str("; the brokers advertise this address, so every client needs it");
-        }
-        rows.push(row);
-    }
-
+    // Brokers that the tunnel maps to the same address have a finding already.
     let shared_targets = tunnel_advice::shared_targets(&advertised, &options.tunnel);
-    if shared_targets.is_empty() && !reached.is_empty() {
+    if shared_targets.is_empty() && reached_bootstrap.is_some() {
         add_misrouted(&mut rows, &options).await;
     }
 
@@ -191,24 +176,55 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         first.findings.extend(shared_targets);
     }
 
-    let advice = advice(&rows, &advertised, &reached, &options, context);
+    let advice = advice(&rows, &advertised, reached_bootstrap.as_ref(), &options, context);
     rows.extend(registry_rows(context).await);
     rows.extend(worker_rows(context).await);
 
     let has_findings = rows.iter().any(|row| !row.findings.is_empty());
-    let step_hints = rows.iter().flat_map(|row| &row.steps).filter_map(|step| step.hint.clone());
-    let mut hints: Vec<String> = Vec::new();
-    for hint in step_hints.chain(advice) {
-        if !hints.contains(&hint) {
-            hints.push(hint);
-        }
-    }
-
+    let hints = distinct_hints(&rows, advice);
     let exit = context.show(&Report::of(rows))?;
     for hint in hints {
         context.warn(&format!("hint: {hint}"));
     }
     Ok(if has_findings { Exit::CONDITION } else { exit })
+}
+
+/// Returns a row for each bootstrap server, with the id of the broker that advertises the same address.
+fn bootstrap_rows(probes: Vec<BrokerProbe>, advertised: &BTreeMap<i32, Address>) -> Vec<Broker> {
+    let mut rows = Vec::new();
+    for (address, _, probe) in probes {
+        let node = advertised.iter().find(|(_, known)| **known == address).map(|(id, _)| *id);
+        rows.push(row(&address, node, "bootstrap", probe));
+    }
+    rows
+}
+
+/// Tests the advertised brokers that are not bootstrap servers.
+async fn other_broker_rows(advertised: &BTreeMap<i32, Address>, options: &Options) -> Vec<Broker> {
+    let others = advertised.iter().filter(|(_, address)| !options.bootstrap.contains(address));
+    let others = others.take(MAX_BROKERS).map(|(id, address)| (address.clone(), Some(*id))).collect();
+
+    let mut rows = Vec::new();
+    for (address, node, probe) in probe_all(others, options).await {
+        let mut row = row(&address, node, "advertised", probe);
+        if let Some(finding) = row.findings.first_mut() {
+            finding.push_str("; the brokers advertise this address, so every client needs it");
+        }
+        rows.push(row);
+    }
+    rows
+}
+
+/// Returns the hints of the failed steps and then the advice, without duplicates.
+fn distinct_hints(rows: &[Broker], advice: Vec<String>) -> Vec<String> {
+    let step_hints = rows.iter().flat_map(|row| &row.steps).filter_map(|step| step.hint.clone());
+    let mut hints = Vec::new();
+    for hint in step_hints.chain(advice) {
+        if !hints.contains(&hint) {
+            hints.push(hint);
+        }
+    }
+    hints
 }
 
 /// Adds a finding for each address that works, but leads to another broker than the one that advertises it.
@@ -295,41 +311,40 @@ fn service_rows(service: Service, probes: Result<Vec<ServerProbe>, CliError>) ->
 fn advice(
     rows: &[Broker],
     advertised: &BTreeMap<i32, Address>,
-    reached: &[Address],
+    reached_bootstrap: Option<&Address>,
     options: &Options,
     context: &Context,
 ) -> Vec<String> {
-    let failed_at = |row: &Broker, steps: &[Step]| {
-        row.steps.iter().any(|taken| !taken.ok && steps.iter().any(|step| step.name() == taken.step))
-    };
     if let Some(advice) = context.config.proxy_advice() {
         let has_failure = rows.iter().any(|row| row.steps.iter().any(|step| !step.ok));
         return if has_failure { vec![advice] } else { Vec::new() };
     }
 
-    let brokers = advertised.iter().map(|(id, address)| {
+    let Some(bootstrap) = reached_bootstrap else { return Vec::new() };
+    let mut brokers = Vec::new();
+    for (id, address) in advertised {
         let row = rows.iter().find(|row| row.node == Some(*id));
-        Advertised {
-            address,
-            is_unreachable: row.is_some_and(|row| failed_at(row, &[Step::Resolve, Step::Tcp])),
-        }
-    });
+        brokers.push(Advertised { address, is_unreachable: row.is_some_and(is_unreachable) });
+    }
+
     // The context of a `kr dev` cluster cannot be edited to store a tunnel.
-    let editable =
-        context.config.context.as_ref().map(|chosen| &chosen.value).filter(|chosen| !chosen.is_dev);
-    let Some(bootstrap) = reached.first() else { return Vec::new() };
-    tunnel_advice::suggest(
-        &brokers.collect::<Vec<_>>(),
-        bootstrap,
-        &options.tunnel,
-        editable.map(|chosen| chosen.name.as_str()),
-    )
+    let editable_context = match &context.config.context {
+        Some(chosen) if !chosen.value.is_dev => Some(chosen.value.name.as_str()),
+        _ => None,
+    };
+    tunnel_advice::suggest(&brokers, bootstrap, &options.tunnel, editable_context)
+}
+
+/// Returns true if the name of a broker cannot be resolved or its port cannot be reached.
+fn is_unreachable(row: &Broker) -> bool {
+    let mut failed = row.steps.iter().filter(|taken| !taken.ok);
+    failed.any(|taken| taken.step == Step::Resolve.name() || taken.step == Step::Tcp.name())
 }
 
 type BrokerProbe = (Address, Option<i32>, ProbeResult);
 
 /// Tests all addresses at once. Returns the results in the order of the addresses.
-async fn all(addresses: Vec<(Address, Option<i32>)>, options: &Options) -> Vec<BrokerProbe> {
+async fn probe_all(addresses: Vec<(Address, Option<i32>)>, options: &Options) -> Vec<BrokerProbe> {
     let mut tasks = JoinSet::new();
     for (index, (address, node)) in addresses.into_iter().enumerate() {
         let options = options.clone();

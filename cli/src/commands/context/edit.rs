@@ -128,22 +128,15 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
         return Err(CliError::new(Kind::Refused, message).hint("create another one with `kr context add`"));
     }
 
-    let given = GlobalSettings::of(&args.name, &args.safety, context)?;
+    let settings = GlobalSettings::of(&args.name, &args.safety, context)?;
     let password = password(&args.safety, &args.name, &file, context)?;
     let table = store.table(&args.name)?;
     let before = toml_edit::ser::to_string(&flat(table)).unwrap_or_default();
-    given.enter(table, password);
+    settings.enter(table, password);
     enter_safety(table, &args.safety)?;
     args.expectations.enter(table);
     for key in &args.unset {
-        let properties = table.get_mut("properties").and_then(Item::as_table_like_mut);
-        let was_property = properties.and_then(|properties| properties.remove(key)).is_some();
-        if was_property {
-            continue;
-        }
-        // The bootstrap servers cannot be unset.
-        let was_setting = key != "bootstrap_servers" && table.remove(key).is_some();
-        if !was_setting {
+        if !unset(table, key) {
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
@@ -165,6 +158,17 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     context.note(&format!("changed context \"{}\" in {}", args.name, file.display()));
     warn_of_streams(&args.safety.protect, context);
     Ok(Exit::DONE)
+}
+
+/// Removes a property of a context, or else a setting. Returns false if there is neither. The bootstrap servers cannot be
+/// removed.
+fn unset(table: &mut dyn TableLike, key: &str) -> bool {
+    if let Some(properties) = table.get_mut("properties").and_then(Item::as_table_like_mut)
+        && properties.remove(key).is_some()
+    {
+        return true;
+    }
+    key != "bootstrap_servers" && table.remove(key).is_some()
 }
 
 /// Formats all keys of a table, to detect changes.
@@ -196,22 +200,7 @@ impl GlobalSettings {
             servers = imported.servers;
         }
 
-        let base = PathBase { environment: &context.environment, beside: None };
-        // A reference to a file that is not in the current directory stays relative to the configuration.
-        let existing =
-            |path: &Path| Some(base.locate(path)).filter(|file| file.exists()).unwrap_or(path.to_owned());
-        // Config::load has already rejected invalid pairs and plain secrets.
-        for (key, value) in context.global.properties.iter().filter_map(|flag| flag.split_once('=')) {
-            let key = key.trim();
-            pairs.push((
-                key.to_owned(),
-                base.absolute(key, &SecretReference::with_paths(key, value, &existing)),
-            ));
-        }
-        pairs
-            .extend(context.global.tunnel_options().map(|option| (option.property.to_owned(), option.value)));
-        let urls = context.global.service_options();
-        pairs.extend(urls.map(|(_, service, url)| (service.url_property().to_owned(), url.clone())));
+        pairs.extend(properties_of_options(context));
 
         // `-b` overrides a bootstrap property, which overrides the servers of the file.
         let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
@@ -231,6 +220,31 @@ impl GlobalSettings {
         }
         enter_properties(table, self.properties.iter().cloned().chain(password));
     }
+}
+
+/// Returns the properties of `-X`, with absolute paths, and then those of the tunnel and service options.
+fn properties_of_options(context: &Context) -> Vec<(String, String)> {
+    let base = PathBase { environment: &context.environment, beside: None };
+    // A reference to a file that is not in the current directory stays relative to the configuration.
+    let absolute_if_found = |path: &Path| {
+        let file = base.locate(path);
+        if file.exists() { file } else { path.to_owned() }
+    };
+
+    let mut pairs = Vec::new();
+    // Config::load has already rejected invalid pairs and plain secrets.
+    for (key, value) in context.global.properties.iter().filter_map(|flag| flag.split_once('=')) {
+        let key = key.trim();
+        let value = SecretReference::with_paths(key, value, &absolute_if_found);
+        pairs.push((key.to_owned(), base.absolute(key, &value)));
+    }
+    for option in context.global.tunnel_options() {
+        pairs.push((option.property.to_owned(), option.value));
+    }
+    for (_, service, url) in context.global.service_options() {
+        pairs.push((service.url_property().to_owned(), url.clone()));
+    }
+    pairs
 }
 
 /// Adds properties to the table of a context. Existing ones with the same name are replaced.

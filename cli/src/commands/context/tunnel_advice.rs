@@ -19,6 +19,13 @@ pub(super) struct Advertised<'a> {
     pub(super) is_unreachable: bool,
 }
 
+impl Advertised<'_> {
+    /// Returns true if the tunnel already maps the broker to another address.
+    fn is_mapped(&self, tunnel: &Tunnel) -> bool {
+        tunnel.target(self.address) != *self.address
+    }
+}
+
 /// Suggests tunnels for brokers that cannot be reached although the cluster answers at `bootstrap`. `context` names the
 /// context in which they can be stored.
 pub(super) fn suggest(
@@ -27,48 +34,66 @@ pub(super) fn suggest(
     tunnel: &Tunnel,
     context: Option<&str>,
 ) -> Vec<String> {
-    let is_mapped = |broker: &Advertised<'_>| tunnel.target(broker.address) != *broker.address;
     // If another broker can be reached directly, this one is probably down.
-    let works_directly = brokers.iter().any(|broker| !broker.is_unreachable && !is_mapped(broker));
-    if works_directly || brokers.iter().all(is_mapped) {
+    let works_directly = brokers.iter().any(|broker| !broker.is_unreachable && !broker.is_mapped(tunnel));
+    if works_directly || brokers.iter().all(|broker| broker.is_mapped(tunnel)) {
         return Vec::new();
     }
 
-    let bootstrap = tunnel.target(bootstrap);
-    let has_port = |broker: &&Advertised<'_>| broker.address.port == bootstrap.port;
-    // Containers usually publish the ports that their brokers advertise.
-    let keeps_ports = brokers.iter().filter(has_port).count() == 1;
-    let mut free_ports = (FIRST_PORT..u16::MAX).filter(|port| {
-        *port != bootstrap.port && brokers.iter().all(|broker| tunnel.target(broker.address).port != *port)
-    });
-    let mut rule = |broker: &Advertised<'_>| {
-        let target = match brokers {
-            _ if is_mapped(broker) => tunnel.target(broker.address),
-            [_] => bootstrap.clone(),
-            _ if keeps_ports => Address { host: bootstrap.host.clone(), port: broker.address.port },
-            _ => Address { host: "localhost".to_owned(), port: free_ports.next().unwrap_or(FIRST_PORT) },
-        };
-        format!("{}={target}", broker.address)
-    };
-    let map = option("--address-map", &brokers.iter().map(&mut rule).collect::<Vec<_>>().join(","));
-
-    let mut advice = Vec::from_iter(match brokers.len() {
-        1 => Some(format!("to reach the broker at its bootstrap address, use {map}")),
-        count if count > MAX_RULES => None,
-        _ if keeps_ports => {
-            Some(format!("if {} forwards the ports of all brokers, use {map}", bootstrap.host))
-        }
-        _ => Some(format!("forward a local port to each broker, and use {map}")),
-    });
+    let mut advice = Vec::new();
+    if brokers.len() <= MAX_RULES {
+        advice.push(suggest_address_map(brokers, &tunnel.target(bootstrap), tunnel));
+    }
     advice.push(
         "to reach all brokers through another host, use --proxy-command 'ssh -W %h:%p HOST' or --proxy socks5://HOST:PORT"
             .to_owned(),
     );
+    if let Some(name) = context {
+        advice.push(format!("with the same options, `kr context edit {}` stores the tunnel", word(name)));
+    }
     advice
-        .extend(context.map(|name| {
-            format!("with the same options, `kr context edit {}` stores the tunnel", word(name))
-        }));
-    advice
+}
+
+/// Suggests an address map for all brokers, which keeps the rules of the tunnel. `bootstrap` is the address at which the
+/// cluster answers, after mapping.
+fn suggest_address_map(brokers: &[Advertised<'_>], bootstrap: &Address, tunnel: &Tunnel) -> String {
+    if brokers.len() == 1 {
+        let map = address_map(brokers, tunnel, |_| bootstrap.clone());
+        return format!("to reach the broker at its bootstrap address, use {map}");
+    }
+
+    // Containers usually publish the ports that their brokers advertise. The bootstrap port is then that of one broker.
+    let are_ports_published =
+        brokers.iter().filter(|broker| broker.address.port == bootstrap.port).count() == 1;
+    if are_ports_published {
+        let same_port =
+            |advertised: &Address| Address { host: bootstrap.host.clone(), port: advertised.port };
+        let map = address_map(brokers, tunnel, same_port);
+        return format!("if {} forwards the ports of all brokers, use {map}", bootstrap.host);
+    }
+
+    let mut free_ports = (FIRST_PORT..u16::MAX).filter(|port| {
+        *port != bootstrap.port && brokers.iter().all(|broker| tunnel.target(broker.address).port != *port)
+    });
+    let local_port =
+        |_: &Address| Address { host: "localhost".to_owned(), port: free_ports.next().unwrap_or(FIRST_PORT) };
+    let map = address_map(brokers, tunnel, local_port);
+    format!("forward a local port to each broker, and use {map}")
+}
+
+/// Formats `--address-map` with a rule for each broker. `new_target` chooses the targets of those that are not mapped yet.
+fn address_map(
+    brokers: &[Advertised<'_>],
+    tunnel: &Tunnel,
+    mut new_target: impl FnMut(&Address) -> Address,
+) -> String {
+    let mut rules = Vec::new();
+    for broker in brokers {
+        let target =
+            if broker.is_mapped(tunnel) { tunnel.target(broker.address) } else { new_target(broker.address) };
+        rules.push(format!("{}={target}", broker.address));
+    }
+    option("--address-map", &rules.join(","))
 }
 
 /// Returns a finding for each address to which several brokers are mapped.
