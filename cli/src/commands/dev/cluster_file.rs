@@ -88,19 +88,19 @@ impl FileArgs {
 }
 
 impl ClusterFiles {
-    /// Applies the files to a cluster of `kr dev up`, and returns the directories of its users. If that fails, a cluster
-    /// that was started in the background for this command is stopped.
+    /// Applies the files to a cluster of `kr dev up`, and returns the directories of its users. With `stops_on_failure`,
+    /// stops the cluster if that fails.
     pub(super) async fn apply_to(
         self,
         name: &str,
-        is_own_detached: bool,
+        stops_on_failure: bool,
         context: &mut Context,
     ) -> Result<BTreeMap<String, PathBuf>, CliError> {
         let (dir, state) = existing(context, name)?;
         let mut signals =
             Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
         let outcome = self.apply_until(signals.next(), &dir, &state, context).await;
-        if outcome.is_err() && is_own_detached && remote(&dir, context).down().await.is_ok() {
+        if outcome.is_err() && stops_on_failure && remote(&dir, context).down().await.is_ok() {
             wait_until_gone(&dir, name).await?;
         }
         outcome?;
@@ -180,6 +180,9 @@ impl ClusterFiles {
         context: &mut Context,
     ) -> Result<(), CliError> {
         let Some(mode) = state.secure else { return Ok(()) };
+        // A mode without a SASL mechanism is mutual TLS.
+        let uses_certificates = mode.mechanism().is_none();
+
         let acls = self.loaded.manifest.acls.iter().flatten();
         let users: BTreeSet<&str> = acls.filter_map(|acl| acl.principal.strip_prefix("User:")).collect();
         let in_acls = users.iter().filter_map(|user| user.strip_prefix("CN="));
@@ -190,7 +193,6 @@ impl ClusterFiles {
         for name in names {
             // `--user NAME` stands for one principal, so `User:NAME` and `User:CN=NAME` cannot both have a login.
             let is_free = is_valid_name(name) && ![ADMIN, ANONYMOUS].contains(&name) && !users.contains(name);
-            let uses_certificates = mode.mechanism().is_none();
             if is_free && uses_certificates {
                 kr_devcluster::write_strimzi_login(dir, state, name).map_err(up_error)?;
             } else {
@@ -199,9 +201,10 @@ impl ClusterFiles {
         }
 
         if !skipped.is_empty() {
-            let reason = match mode.mechanism() {
-                Some(_) => "certificates need --secure mtls",
-                None => "the subject must be CN=NAME, with a name that no other user has",
+            let reason = if uses_certificates {
+                "the subject must be CN=NAME, with a name that no other user has"
+            } else {
+                "certificates need --secure mtls"
             };
             context.note(&format!("created no login for {}: {reason}", first_names(&skipped)));
         }

@@ -77,28 +77,27 @@ pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let mut time_limit = std::pin::pin!(tokio::time::sleep(args.duration.unwrap_or(Duration::MAX)));
     let mut text = (args.output == TraceFormat::Text).then(|| TraceText::new(context.is_coloured()));
-    // The exit code is set when the trace is stopped. The lines up to that moment are still printed.
-    let mut stopped = None;
-    let mut shown = 0;
+    // The exit code is set when this command stops the trace. The lines up to that moment are still printed.
+    let mut stop_exit = None;
+    let mut requests_shown = 0;
     let lost = |error| CliError::new(Kind::Unreachable, "cannot read the trace").caused_by(error);
-    while args.count != Some(shown) {
-        // `Err` is a request to stop the trace, with its exit code.
-        let event = tokio::select! {
+    while args.count != Some(requests_shown) {
+        tokio::select! {
             biased;
-            () = &mut interrupted, if stopped.is_none() => Err(Exit::INTERRUPTED),
-            () = &mut time_limit, if stopped.is_none() => Err(Exit::DONE),
-            event = trace.next() => Ok(event.map_err(lost)?),
-        };
-        match event {
-            Ok(Some(event)) => {
-                shown += u64::from(matches!(event, TraceEvent::Request(_)));
-                print(&event, text.as_mut(), context)?;
+            () = &mut interrupted, if stop_exit.is_none() => {
+                stop_exit = Some(Exit::INTERRUPTED);
+                stop(&mut trace).await;
             }
-            Ok(None) => break,
-            Err(exit) => {
-                stopped = Some(exit);
-                // This fails only if the cluster has stopped, which also ends the trace.
-                let _ = trace.stop().await;
+            () = &mut time_limit, if stop_exit.is_none() => {
+                stop_exit = Some(Exit::DONE);
+                stop(&mut trace).await;
+            }
+            event = trace.next() => {
+                let Some(event) = event.map_err(lost)? else { break };
+                if matches!(event, TraceEvent::Request(_)) {
+                    requests_shown += 1;
+                }
+                print(&event, text.as_mut(), context)?;
             }
         }
 
@@ -109,15 +108,18 @@ pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliErro
     }
 
     context.io.flush()?;
-    match args.count {
-        Some(count) if shown < count && stopped != Some(Exit::INTERRUPTED) => {
-            let message = format!("the trace ended after {shown} of {}", counted(count, "request"));
-            return Err(CliError::new(Kind::Condition, message));
-        }
-        None if stopped.is_none() => context.note("the cluster has stopped"),
-        _ => {}
+
+    if let Some(count) = args.count
+        && requests_shown < count
+        && stop_exit != Some(Exit::INTERRUPTED)
+    {
+        let message = format!("the trace ended after {requests_shown} of {}", counted(count, "request"));
+        return Err(CliError::new(Kind::Condition, message));
     }
-    Ok(stopped.unwrap_or(Exit::DONE))
+    if args.count.is_none() && stop_exit.is_none() {
+        context.note("the cluster has stopped");
+    }
+    Ok(stop_exit.unwrap_or(Exit::DONE))
 }
 
 /// Starts the trace and announces it.
@@ -143,6 +145,12 @@ async fn start(args: &TraceArgs, context: &mut Context) -> Result<Trace, CliErro
         report_ready(fd, &serde_json::json!({ "name": name, "tracing": true }))?;
     }
     Ok(trace)
+}
+
+/// Asks the cluster to end the trace.
+async fn stop(trace: &mut Trace) {
+    // This fails only if the cluster has stopped, which also ends the trace.
+    let _ = trace.stop().await;
 }
 
 fn print(event: &TraceEvent, text: Option<&mut TraceText>, context: &mut Context) -> Result<(), CliError> {

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use kr_devcluster::{ADMIN, ClusterDir, Login, Spec, State, address_map};
 use kr_text::duration::parse_duration;
 
-use super::cluster_file::FileArgs;
+use super::cluster_file::{ClusterFiles, FileArgs};
 use super::clusters::{NameArgs, READY_TIMEOUT, existing, ready_timeout, running, take_signals};
 use super::container;
 use super::detach;
@@ -101,7 +101,9 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     if !args.detach {
         warn_of_visible_secrets(&args.shape.set, context);
     }
-    let container = args.container.then(|| container::read(&mut args.shape.foreign, context)).transpose()?;
+
+    let container =
+        if args.container { Some(container::read(&mut args.shape.foreign, context)?) } else { None };
     args.shape.resolve(context)?;
     let files = match args.shape.snapshot {
         // A cluster that starts from a snapshot is not new.
@@ -114,22 +116,46 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     if args.detach {
-        let mut ready = detach::start_supervisor(&launch, context, began).await?;
-        if let Some(files) = files {
-            let is_own_detached = !ready.already_running;
-            ready.users = files.apply_to(&ready.name, is_own_detached, context).await?;
-            ready.ready_ms = began.elapsed().as_millis() as u64;
-        }
-        return announce(ready, &args, context).await;
+        run_detached(&args, &launch, files, began, context).await
+    } else {
+        run_in_foreground(&args, &launch, files, began, context).await
     }
+}
 
+/// Starts the cluster in the background unless it is running, applies the files, and announces it.
+async fn run_detached(
+    args: &UpArgs,
+    launch: &Launch,
+    files: Option<ClusterFiles>,
+    began: Instant,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let mut ready = detach::start_supervisor(launch, context, began).await?;
+    if let Some(files) = files {
+        let stops_on_failure = !ready.already_running;
+        ready.users = files.apply_to(&ready.name, stops_on_failure, context).await?;
+        ready.ready_ms = began.elapsed().as_millis() as u64;
+    }
+    announce(ready, args, context).await
+}
+
+/// Starts the cluster in this process, applies the files, announces it, and serves it until it is stopped. If another
+/// process runs the cluster, returns after the announcement.
+async fn run_in_foreground(
+    args: &UpArgs,
+    launch: &Launch,
+    files: Option<ClusterFiles>,
+    began: Instant,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     remove_leftovers(context).await?;
     let mut signals = take_signals()?;
     // `cluster` is `None` if another process runs it.
-    let (mut ready, cluster) = start(&launch, &mut signals, context, began).await?;
+    let (mut ready, cluster) = start(launch, &mut signals, context, began).await?;
     if let Some(files) = files {
-        let is_own_detached = false;
-        let users = files.apply_to(&ready.name, is_own_detached, context).await;
+        // After a failure, a cluster of this process is crashed below, and one of another process keeps running.
+        let stops_on_failure = false;
+        let users = files.apply_to(&ready.name, stops_on_failure, context).await;
         if users.is_err()
             && let Some(cluster) = &cluster
         {
@@ -139,16 +165,16 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         ready.ready_ms = began.elapsed().as_millis() as u64;
     }
 
-    let announced = announce(ready, &args, context).await;
+    let announced = announce(ready, args, context).await;
     let Some(cluster) = cluster else { return announced };
     if announced.is_err() {
-        abandon(&cluster, &launch, context).await?;
+        abandon(&cluster, launch, context).await?;
         return announced;
     }
     if context.io.stderr_is_terminal {
         context.note("press Ctrl-C to stop it; use it from another terminal");
     }
-    serve(&cluster, &launch, &mut signals, StatusLine::of(context), context).await
+    serve(&cluster, launch, &mut signals, StatusLine::of(context), context).await
 }
 
 /// Registers a context for the cluster, notifies waiting processes and prints the cluster.
