@@ -120,20 +120,14 @@ fn write_lines(
     let lines = exported.iter().flat_map(|(group, offsets)| {
         offsets.iter().map(move |(partition, committed)| (group.as_str(), partition, committed.offset.0))
     });
-    let formula_name = |(group, partition, _): (&str, &TopicPartition, i64)| {
-        [with_group.then_some(group), Some(&*partition.topic)]
-            .into_iter()
-            .flatten()
-            .find(|name| is_formula(name))
-            .map(str::to_owned)
-    };
-    let escapes = with_group
+    let escapes_names = with_group
         && offsets_file::needs_escaping(&Vec::from_iter(lines.clone()), context.io.stdout_is_terminal);
-    let formula = if escapes { None } else { lines.clone().find_map(formula_name) };
+    // A file with escaped names marks formulas as text.
+    let formula = if escapes_names { None } else { first_formula(exported, with_group) };
 
-    let bytes = offsets_file::write_csv(lines, with_group, escapes)
+    let bytes = offsets_file::write_csv(lines, with_group, escapes_names)
         .map_err(|error| CliError::internal("cannot write the offsets").caused_by(error))?;
-    // The names of topics come from a broker as well.
+    // Names come from a broker, so a terminal must not get their control characters.
     if context.io.stdout_is_terminal {
         let text = String::from_utf8_lossy(&bytes).into_owned();
         for line in text.lines() {
@@ -150,4 +144,19 @@ fn write_lines(
     }
     context.print_failures(failures);
     Ok(Exit::of(&Report::<ExportedOffsetRow> { failures: failures.to_vec(), ..Report::default() }))
+}
+
+/// Returns the first name in the CSV file that a spreadsheet would run as a formula.
+fn first_formula(exported: &BTreeMap<String, Offsets>, with_group: bool) -> Option<&str> {
+    for (group, offsets) in exported {
+        for partition in offsets.keys() {
+            if with_group && is_formula(group) {
+                return Some(group);
+            }
+            if is_formula(&partition.topic) {
+                return Some(&partition.topic);
+            }
+        }
+    }
+    None
 }

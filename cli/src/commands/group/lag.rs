@@ -263,54 +263,63 @@ pub async fn of_partitions(
 /// Returns the metrics of each topic of a group, and those of its partitions if requested.
 fn metrics(client: &Client, groups: &[GroupLag], with_partitions: bool) -> Metrics {
     let mut metrics = Metrics::new("kr_group_lag", client.view().cluster_id.clone());
-    let topics =
-        || groups.iter().flat_map(|group| group.topics.iter().map(move |topic| (&group.group, topic)));
-    let seconds = |ms: i64| (ms as f64 / 1000.0).to_string();
-    let has_all_end_offsets =
-        topics().all(|(_, topic)| topic.partitions.iter().all(|partition| partition.end.is_some()));
-    metrics.require(has_all_end_offsets);
+    let mut partitions = topics_of(groups).flat_map(|(_, topic)| &topic.partitions);
+    metrics.require(partitions.all(|partition| partition.end.is_some()));
 
-    let mut add_topic_gauge = |(name, help), value: &dyn Fn(&TopicLag) -> Option<String>| {
+    add_topic_gauges(&mut metrics, groups);
+    if with_partitions {
+        add_partition_gauges(&mut metrics, groups);
+    }
+    metrics
+}
+
+/// Returns the topics of all groups, each with the name of its group.
+fn topics_of(groups: &[GroupLag]) -> impl Iterator<Item = (&String, &TopicLag)> {
+    groups.iter().flat_map(|group| group.topics.iter().map(move |topic| (&group.group, topic)))
+}
+
+fn add_topic_gauges(metrics: &mut Metrics, groups: &[GroupLag]) {
+    let mut add_gauge = |(name, help), value_of: fn(&TopicLag) -> Option<String>| {
         let mut gauge = metrics.gauge(name, help);
-        topics().for_each(|(group, topic)| {
-            gauge.sample(&[("group", group), ("topic", &topic.topic)], value(topic))
-        });
+        for (group, topic) in topics_of(groups) {
+            gauge.sample(&[("group", group), ("topic", &topic.topic)], value_of(topic));
+        }
     };
-    add_topic_gauge(LAG_RECORDS, &|topic| {
+
+    add_gauge(LAG_RECORDS, |topic| {
         let is_exact = topic.total.lag.is_some();
         Some(lower_bound(topic.total.lag_at_least?, is_exact)?.to_string())
     });
-    add_topic_gauge(LAG_UNKNOWN, &|topic| Some(topic.total.lag_unknown_in.len().to_string()));
-    add_topic_gauge(LAG_SECONDS, &|topic| {
+    add_gauge(LAG_UNKNOWN, |topic| Some(topic.total.lag_unknown_in.len().to_string()));
+    add_gauge(LAG_SECONDS, |topic| {
         let is_exact =
             topic.total.lag.is_some() && topic.partitions.iter().all(|row| row.behind_ms.is_some());
         lower_bound(topic.behind_ms?, is_exact).map(seconds)
     });
+}
 
-    let mut add_partition_gauge =
-        |name: &str, help: &'static str, value: &dyn Fn(&PartitionLag) -> Option<String>| {
-            let mut gauge = metrics.gauge(name, help);
-            if !with_partitions {
-                return;
+fn add_partition_gauges(metrics: &mut Metrics, groups: &[GroupLag]) {
+    let mut add_gauge = |name: &str, help: &'static str, value_of: fn(&PartitionLag) -> Option<String>| {
+        let mut gauge = metrics.gauge(name, help);
+        for (group, topic) in topics_of(groups) {
+            for row in &topic.partitions {
+                gauge.sample(
+                    &[("group", group), ("topic", &topic.topic), ("partition", &row.partition)],
+                    value_of(row),
+                );
             }
-            for (group, topic) in topics() {
-                for row in &topic.partitions {
-                    gauge.sample(
-                        &[("group", group), ("topic", &topic.topic), ("partition", &row.partition)],
-                        value(row),
-                    );
-                }
-            }
-        };
-    add_partition_gauge("partition_records", "Unread records.", &|row| Some(row.lag?.to_string()));
-    add_partition_gauge("partition_seconds", "Age of the oldest unread record.", &|row| {
-        row.behind_ms.map(seconds)
-    });
-    add_partition_gauge("partition_committed_offset", "Committed offset.", &|row| {
-        Some(row.committed.to_string())
-    });
-    add_partition_gauge("partition_end_offset", "High watermark.", &|row| Some(row.end?.to_string()));
-    metrics
+        }
+    };
+
+    add_gauge("partition_records", "Unread records.", |row| Some(row.lag?.to_string()));
+    add_gauge("partition_seconds", "Age of the oldest unread record.", |row| row.behind_ms.map(seconds));
+    add_gauge("partition_committed_offset", "Committed offset.", |row| Some(row.committed.to_string()));
+    add_gauge("partition_end_offset", "High watermark.", |row| Some(row.end?.to_string()));
+}
+
+/// Formats milliseconds as seconds.
+fn seconds(ms: i64) -> String {
+    (ms as f64 / 1000.0).to_string()
 }
 
 /// Returns the subscribed topics of the selected groups and adds failures to the report.
@@ -320,34 +329,42 @@ async fn subscriptions(
     client: &Client,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<String, Subscription>, CliError> {
-    // Many groups are found in the list of all groups. Names that are not in it, or a single one, are described.
-    let (mut groups, to_describe) = if args.pick.names.is_empty() || args.pick.is_many() {
-        let pattern = if args.pick.names.is_empty() { Pattern::All } else { args.pick.pattern(context)? };
-        // All groups together read most topics, so the client loads those while it lists the groups.
-        let prefetch = async {
-            if args.pick.names.is_empty() && args.topics.is_empty() {
-                _ = tokio::join!(client.visible_topics(), client.check_rights_to(Listing::CommittedOffsets));
-            }
-        };
-        let (mut listed, failed) = tokio::join!(client.list_groups(), prefetch).0?;
-        failures.extend(failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)));
+    let is_all_groups = args.pick.names.is_empty();
+    if !is_all_groups && !args.pick.is_many() {
+        let single_group = args.pick.read(context).await?;
+        return Ok(describe_subscriptions(client, &single_group, failures).await);
+    }
 
-        listed.retain(|group| pattern.matches(&group.id));
-        let groups = client.subscriptions(&listed).await;
-        let missing = match &pattern {
-            Pattern::Exact(names) => {
-                names.iter().filter(|name| !groups.contains_key(*name)).cloned().collect()
-            }
-            _ => Vec::new(),
-        };
-        (groups, missing)
-    } else {
-        (BTreeMap::new(), args.pick.read(context).await?)
+    let pattern = if is_all_groups { Pattern::All } else { args.pick.pattern(context)? };
+    // All groups together read most topics, so the client loads those while it lists the groups.
+    let prefetch = async {
+        if is_all_groups && args.topics.is_empty() {
+            _ = tokio::join!(client.visible_topics(), client.check_rights_to(Listing::CommittedOffsets));
+        }
     };
+    let (listing, ()) = tokio::join!(client.list_groups(), prefetch);
+    let (mut listed, failed) = listing?;
+    failures.extend(failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)));
 
-    let described = successes(client.describe_groups(&to_describe).await, failures);
-    groups.extend(described.into_iter().map(|(name, group)| (name, Subscription::from(&group))));
+    listed.retain(|group| pattern.matches(&group.id));
+    let mut groups = client.subscriptions(&listed).await;
+
+    let named_but_unlisted: Vec<String> = match &pattern {
+        Pattern::Exact(names) => names.iter().filter(|name| !groups.contains_key(*name)).cloned().collect(),
+        _ => Vec::new(),
+    };
+    groups.extend(describe_subscriptions(client, &named_but_unlisted, failures).await);
     Ok(groups)
+}
+
+/// Describes groups, and returns their subscribed topics.
+async fn describe_subscriptions(
+    client: &Client,
+    names: &[String],
+    failures: &mut Vec<Failure>,
+) -> BTreeMap<String, Subscription> {
+    let described = successes(client.describe_groups(names).await, failures);
+    described.into_iter().map(|(name, group)| (name, Subscription::from(&group))).collect()
 }
 
 /// Timestamps of records.
@@ -384,25 +401,8 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
         topics.entry(&topic_partition.topic).or_default().push((topic_partition, position));
     }
 
-    let topic_lag = |(topic, positions): (&str, Vec<(&TopicPartition, &Position)>)| {
-        let row = |(topic_partition, position): &(&TopicPartition, &Position)| {
-            partition_lag(topic_partition, position, times)
-        };
-        let partitions: Vec<PartitionLag> = positions.iter().filter_map(row).collect();
-        let uncommitted = positions.iter().filter(|(_, position)| position.committed.is_none());
-        let end = |position: &Position| position.log.end.map(|end| end.0);
-        TopicLag {
-            topic: topic.to_owned(),
-            total: positions.iter().copied().collect(),
-            behind_ms: partitions.iter().filter_map(|partition| partition.behind_ms).max(),
-            uncommitted: uncommitted
-                .map(|(topic_partition, position)| (topic_partition.partition.0, end(position)))
-                .collect(),
-            partitions,
-        }
-    };
-
-    let topics: Vec<TopicLag> = topics.into_iter().map(topic_lag).collect();
+    let topics: Vec<TopicLag> =
+        topics.iter().map(|(topic, positions)| topic_lag(topic, positions, times)).collect();
     GroupLag {
         group,
         total: positions.iter().collect(),
@@ -410,6 +410,26 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
         topics,
         shows_partitions: false,
         shows_time: false,
+    }
+}
+
+/// Returns the lag of a group in one topic, by partition and in total.
+fn topic_lag(topic: &str, positions: &[(&TopicPartition, &Position)], times: &Times) -> TopicLag {
+    let mut partitions = Vec::new();
+    let mut uncommitted = Vec::new();
+    for (topic_partition, position) in positions {
+        partitions.extend(partition_lag(topic_partition, position, times));
+        if position.committed.is_none() {
+            uncommitted.push((topic_partition.partition.0, position.log.end.map(|end| end.0)));
+        }
+    }
+
+    TopicLag {
+        topic: topic.to_owned(),
+        total: positions.iter().copied().collect(),
+        behind_ms: partitions.iter().filter_map(|partition| partition.behind_ms).max(),
+        uncommitted,
+        partitions,
     }
 }
 

@@ -8,6 +8,7 @@
 //! are ignored. Empty rows and lines that start with `#` are skipped. The output of `kr offset export` with `-o json`,
 //! `-o jsonl` and `-o yaml` is accepted as well. Blanks around a group's name count only between quotes.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use kr_client::admin::TopicPartition;
@@ -130,19 +131,14 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         return Err(FileError::TooLarge);
     }
 
-    let delimiter = delimiter(text);
-    // Tables for the terminal are aligned with a varying number of blanks.
-    let aligned = delimiter.is_none().then(|| {
-        let line = |line: &str| line.split_whitespace().collect::<Vec<_>>().join("\t");
-        text.lines().map(line).collect::<Vec<_>>().join("\n")
-    });
+    let (delimited, delimiter) = with_delimiter(text);
     let records = || {
         csv::ReaderBuilder::new()
             .has_headers(false)
             .flexible(true)
             .comment(Some(b'#'))
-            .delimiter(delimiter.unwrap_or(b'\t'))
-            .from_reader(aligned.as_deref().unwrap_or(text).as_bytes())
+            .delimiter(delimiter)
+            .from_reader(delimited.as_bytes())
             .into_records()
     };
     let first_header =
@@ -167,34 +163,67 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
             continue;
         }
 
-        let columns = header_columns.or_else(|| Columns::counted(&fields)).ok_or_else(|| {
-            wrong("expected 3 columns (topic,partition,offset) or 4 (group first)".to_owned())
-        })?;
-        let field = |at: usize| fields.get(at).copied().unwrap_or_default();
-        let index = index(field(columns.partition)).map_err(wrong)?;
-        let offset = field(columns.offset);
-        let offset = number(offset).ok_or_else(|| wrong(no_offset(offset)))?;
-
-        // Names are escaped only in files with a header.
-        let name = |text: &str| match header_columns {
-            Some(_) => names::from_line(spreadsheet::original(text)),
-            None => text.to_owned(),
-        };
-        let topic_partition = TopicPartition::new(name(field(columns.topic)).as_str(), PartitionId(index));
-        if topic_partition.topic.is_empty() {
-            return Err(wrong("the topic is missing".to_owned()));
-        }
-        let group = columns.group.map(|at| name(exact_if_quoted(record, at, text)));
-        if group.as_deref() == Some("") {
-            return Err(wrong(NO_GROUP.to_owned()));
-        }
-
+        let OffsetLine { group, topic_partition, offset } =
+            OffsetLine::parse(record, &fields, header_columns, text).map_err(wrong)?;
         let is_new = add(&mut offsets, group, (topic_partition.clone(), offset))?;
         if !is_new {
             return Err(wrong(format!("duplicate entry for {topic_partition}")));
         }
     }
     Ok(offsets)
+}
+
+/// Returns the text of a table and its delimiter. Tables for the terminal are aligned with a varying number of blanks,
+/// which are replaced by tabs.
+fn with_delimiter(text: &str) -> (Cow<'_, str>, u8) {
+    if let Some(delimiter) = delimiter(text) {
+        return (Cow::Borrowed(text), delimiter);
+    }
+
+    let with_tabs = |line: &str| line.split_whitespace().collect::<Vec<_>>().join("\t");
+    let lines: Vec<String> = text.lines().map(with_tabs).collect();
+    (Cow::Owned(lines.join("\n")), b'\t')
+}
+
+/// Row of a table with an offset.
+struct OffsetLine {
+    group: Option<String>,
+    topic_partition: TopicPartition,
+    offset: i64,
+}
+
+impl OffsetLine {
+    /// Parses a row, or returns the reason why it is invalid. `fields` are its trimmed fields, and `text` is the whole file.
+    fn parse(
+        record: &csv::StringRecord,
+        fields: &[&str],
+        header_columns: Option<Columns>,
+        text: &str,
+    ) -> Result<Self, String> {
+        let Some(columns) = header_columns.or_else(|| Columns::counted(fields)) else {
+            return Err("expected 3 columns (topic,partition,offset) or 4 (group first)".to_owned());
+        };
+        let field = |at: usize| fields.get(at).copied().unwrap_or_default();
+        let index = index(field(columns.partition))?;
+        let offset = field(columns.offset);
+        let offset = number(offset).ok_or_else(|| no_offset(offset))?;
+
+        // Names are escaped only in files with a header.
+        let unescaped = |name: &str| match header_columns {
+            Some(_) => names::from_line(spreadsheet::original(name)),
+            None => name.to_owned(),
+        };
+        let topic_partition =
+            TopicPartition::new(unescaped(field(columns.topic)).as_str(), PartitionId(index));
+        if topic_partition.topic.is_empty() {
+            return Err("the topic is missing".to_owned());
+        }
+        let group = columns.group.map(|at| unescaped(exact_if_quoted(record, at, text)));
+        if group.as_deref() == Some("") {
+            return Err(NO_GROUP.to_owned());
+        }
+        Ok(Self { group, topic_partition, offset })
+    }
 }
 
 /// Returns the fields of a row without the blanks around them.

@@ -125,34 +125,8 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         .hint("list its offsets with `kr group describe`"));
     }
 
-    let partitions: ConsumedPartitions =
-        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
-    // Only the start and end offsets of the logs are needed from this.
-    let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
-    let mut spans = Vec::new();
-    for (topic_partition, position) in found.into_values().flatten() {
-        let offset = committed.get(&topic_partition).copied().unwrap_or_default();
-        let (Some(start), Some(end)) = (position.log.start, position.log.end) else {
-            let what = format!("read {topic_partition}");
-            let error = kr_client::Error::broker(what, kr_client::ErrorCode::LEADER_NOT_AVAILABLE, None);
-            report.failures.push(Failure::of(topic_partition.to_string(), &error));
-            continue;
-        };
-        if !(start.0..=end.0).contains(&offset) {
-            context.warn(&format!(
-                "warning: the committed offset {offset} of {topic_partition} is outside its log, which starts at {start} and ends at \
-                {end}; auto.offset.reset decides where the group continues"
-            ));
-        }
-
-        let from = offset.saturating_sub(args.before.into()).max(start.0);
-        let until = offset.saturating_add(args.after.into()).min(end.0);
-        if from < until {
-            spans.push(OffsetRange { topic_partition, from: Offset(from), until: Some(Offset(until)) });
-        }
-    }
-
-    let records = read(&client, spans, &mut report.failures).await?;
+    let ranges = ranges_around(&client, args, &committed, &mut report.failures, context).await;
+    let records = read(&client, ranges, &mut report.failures).await?;
     let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
     if undecoded.count > 0 && decoder.outage().is_none() {
         context.warn(&format!("warning: {undecoded}"));
@@ -194,6 +168,45 @@ async fn committed(
     failures.extend(unknown);
     committed.retain(|partition, _| selected.contains(partition));
     Ok(committed)
+}
+
+/// Returns the offsets to read before and after each committed offset, within the bounds of its log. Warns of a committed
+/// offset outside of them.
+async fn ranges_around(
+    client: &Client,
+    args: &PeekArgs,
+    committed: &BTreeMap<TopicPartition, i64>,
+    failures: &mut Vec<Failure>,
+    context: &mut Context,
+) -> Vec<OffsetRange> {
+    let partitions: ConsumedPartitions =
+        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
+    // Only the start and end offsets of the logs are needed from this.
+    let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
+
+    let mut ranges = Vec::new();
+    for (topic_partition, position) in found.into_values().flatten() {
+        let offset = committed.get(&topic_partition).copied().unwrap_or_default();
+        let (Some(start), Some(end)) = (position.log.start, position.log.end) else {
+            let what = format!("read {topic_partition}");
+            let error = kr_client::Error::broker(what, kr_client::ErrorCode::LEADER_NOT_AVAILABLE, None);
+            failures.push(Failure::of(topic_partition.to_string(), &error));
+            continue;
+        };
+        if !(start.0..=end.0).contains(&offset) {
+            context.warn(&format!(
+                "warning: the committed offset {offset} of {topic_partition} is outside its log, which starts at {start} and ends at \
+                {end}; auto.offset.reset decides where the group continues"
+            ));
+        }
+
+        let from = offset.saturating_sub(args.before.into()).max(start.0);
+        let until = offset.saturating_add(args.after.into()).min(end.0);
+        if from < until {
+            ranges.push(OffsetRange { topic_partition, from: Offset(from), until: Some(Offset(until)) });
+        }
+    }
+    ranges
 }
 
 /// Returns the records in these ranges, ordered by partition and offset.
