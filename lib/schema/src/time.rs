@@ -61,35 +61,43 @@ fn write_parts(temporal: Temporal, days: i64, time: Option<(i64, i64)>, out: &mu
     }
     let Ok(date) = EPOCH.checked_add(SignedDuration::from_hours(days * 24)) else { return false };
 
-    // Appends the character `before`, and the number padded with zeros to `width` digits.
-    let mut part = |before: u8, number: i64, width: u32| {
-        out.push(before);
-        let start = out.len();
-        out.resize(start + width as usize, b'0');
-        out[start..].iter_mut().rev().fold(number, |rest, digit| {
-            *digit += (rest % 10) as u8;
-            rest / 10
-        });
-    };
-
+    out.push(b'"');
     if has_date {
-        part(b'"', date.year().into(), 4);
-        part(b'-', date.month().into(), 2);
-        part(b'-', date.day().into(), 2);
+        write_digits(date.year().into(), 4, out);
+        out.push(b'-');
+        write_digits(date.month().into(), 2, out);
+        out.push(b'-');
+        write_digits(date.day().into(), 2, out);
     }
     if let Some((seconds, fraction)) = time {
-        part(if has_date { b'T' } else { b'"' }, seconds / 3600, 2);
-        part(b':', seconds / 60 % 60, 2);
-        part(b':', seconds % 60, 2);
+        if has_date {
+            out.push(b'T');
+        }
+        write_digits(seconds / 3600, 2, out);
+        out.push(b':');
+        write_digits(seconds / 60 % 60, 2, out);
+        out.push(b':');
+        write_digits(seconds % 60, 2, out);
         if let Temporal::Time(digits @ 1..)
         | Temporal::Timestamp(digits @ 1..)
         | Temporal::LocalTimestamp(digits @ 1..) = temporal
         {
-            part(b'.', fraction, digits);
+            out.push(b'.');
+            write_digits(fraction, digits, out);
         }
     }
     out.extend_from_slice(if matches!(temporal, Temporal::Timestamp(_)) { b"Z\"" } else { b"\"" });
     true
+}
+
+/// Appends a number, padded with zeros to `width` digits.
+fn write_digits(mut number: i64, width: u32, out: &mut Vec<u8>) {
+    let start = out.len();
+    out.resize(start + width as usize, b'0');
+    for digit in out[start..].iter_mut().rev() {
+        *digit += (number % 10) as u8;
+        number /= 10;
+    }
 }
 
 /// Returns the number of days or units that a JSON string means. Nothing is rounded.

@@ -147,6 +147,11 @@ impl<'a> Documents<'a> {
     }
 }
 
+/// Returns a full name in the form that means the same in every namespace.
+fn absolute(name: &str) -> String {
+    if namespace_of(name).is_empty() { format!(".{name}") } else { name.to_owned() }
+}
+
 struct Writer<'a> {
     documents: &'a Documents<'a>,
     form: Form,
@@ -222,29 +227,44 @@ impl Writer<'_> {
         let Some((name, definition)) = self.documents.definitions.get_key_value(name) else {
             return Err(SchemaError::MissingImport(name.to_owned()));
         };
-        let json = definition.json;
-        let namespace = namespace_of(name);
         let is_complete = self.form == Form::Complete;
 
         // Only the complete form defines imported types. The others name them, and note the import.
         let import = if is_complete { None } else { definition.import };
         self.used_imports.extend(import);
-        let absolute = || Value::from(if namespace.is_empty() { format!(".{name}") } else { name.clone() });
-        let is_defined_elsewhere = import.is_some() || !self.defined.insert(name);
-        if is_defined_elsewhere {
-            return Ok(if is_complete { absolute() } else { relative(name, enclosing).into() });
+        let is_defined_here = import.is_none() && self.defined.insert(name);
+        if is_defined_here {
+            self.definition(name, definition.json, enclosing, depth)
+        } else if is_complete {
+            Ok(absolute(name).into())
+        } else {
+            Ok(relative(name, enclosing).into())
         }
+    }
 
+    /// Writes the definition of a record, enum or fixed type with this full name.
+    fn definition(
+        &mut self,
+        name: &str,
+        json: &Object,
+        enclosing: &str,
+        depth: usize,
+    ) -> Result<Value, SchemaError> {
         let keyword = text(json, "type").unwrap_or_default();
+        let namespace = namespace_of(name);
+        let is_complete = self.form == Form::Complete;
+
         let mut out = Object::new();
-        out.insert(
-            "type".to_owned(),
-            if is_complete && keyword == "error" { "record" } else { keyword }.into(),
-        );
-        let short = || name.rsplit('.').next().unwrap_or_default().into();
-        out.insert("name".to_owned(), if is_complete { absolute() } else { short() });
-        if namespace != enclosing && !is_complete {
-            out.insert("namespace".to_owned(), namespace.into());
+        if is_complete {
+            out.insert("type".to_owned(), if keyword == "error" { "record" } else { keyword }.into());
+            out.insert("name".to_owned(), absolute(name).into());
+        } else {
+            let short_name = name.rsplit('.').next().unwrap_or_default();
+            out.insert("type".to_owned(), keyword.into());
+            out.insert("name".to_owned(), short_name.into());
+            if namespace != enclosing {
+                out.insert("namespace".to_owned(), namespace.into());
+            }
         }
         out.extend(text(json, "doc").map(|doc| ("doc".to_owned(), doc.into())));
 

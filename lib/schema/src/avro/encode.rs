@@ -112,6 +112,23 @@ fn duration(json: Json<'_>) -> Result<Vec<u8>, DataError> {
     Ok(numbers.into_iter().flat_map(u32::to_le_bytes).collect())
 }
 
+/// Way to write a value as one branch of a union.
+#[derive(Clone, Copy)]
+struct Candidate<'j> {
+    /// Position of the branch.
+    position: usize,
+    /// The value itself, or the content of its wrapper.
+    json: Json<'j>,
+    /// True if the value is an object whose only key names the branch.
+    is_wrapped: bool,
+}
+
+impl<'j> Candidate<'j> {
+    fn plain(position: usize, json: Json<'j>) -> Self {
+        Self { position, json, is_wrapped: false }
+    }
+}
+
 struct Encoder<'a> {
     types: &'a Types,
     out: &'a mut Vec<u8>,
@@ -320,8 +337,8 @@ impl Encoder<'_> {
         })
     }
 
-    /// Returns the position of the branch that an object with a single key names, and the value inside.
-    fn unwrapped<'j>(&self, branches: &[Branch], json: Json<'j>) -> Option<(usize, Json<'j>)> {
+    /// Returns the branch that an object with a single key names, with the value inside.
+    fn unwrapped<'j>(&self, branches: &[Branch], json: Json<'j>) -> Option<Candidate<'j>> {
         if json.kind() != JsonKind::Object || self.spelling == Spelling::Default {
             return None;
         }
@@ -335,11 +352,12 @@ impl Encoder<'_> {
             (Some(only), None) => Some(only),
             _ => None,
         };
-        members().find(|(_, member)| member.label() == label).or(only).map(|(position, _)| (position, inner))
+        let (position, _) = members().find(|(_, member)| member.label() == label).or(only)?;
+        Some(Candidate { position, json: inner, is_wrapped: true })
     }
 
     /// Returns the branches that may take a value, each with its part of the value, in the order in which to try them.
-    fn candidates<'j>(&self, branches: &[Branch], json: Json<'j>) -> Vec<(usize, Json<'j>)> {
+    fn candidates<'j>(&self, branches: &[Branch], json: Json<'j>) -> Vec<Candidate<'j>> {
         let rank_of = |position: &usize| rank(&self.types[branches[*position].type_id], json.kind());
         let mut plain: Vec<usize> =
             (0..branches.len()).filter(|position| rank_of(position).is_some()).collect();
@@ -349,7 +367,8 @@ impl Encoder<'_> {
         let is_printed_plain = |position: &usize| branches[*position].wrapping == Wrapping::Never;
         let wrapped_at =
             usize::from(self.spelling == Spelling::Readable && plain.first().is_some_and(is_printed_plain));
-        let mut candidates: Vec<_> = plain.into_iter().map(|position| (position, json)).collect();
+        let mut candidates: Vec<_> =
+            plain.into_iter().map(|position| Candidate::plain(position, json)).collect();
         candidates.splice(wrapped_at..wrapped_at, self.unwrapped(branches, json));
         candidates
     }
@@ -358,7 +377,7 @@ impl Encoder<'_> {
     fn branch(
         &mut self,
         branches: &[Branch],
-        (position, json): (usize, Json<'_>),
+        Candidate { position, json, .. }: Candidate<'_>,
         depth: usize,
     ) -> Result<(), DataError> {
         let start = self.out.len();
@@ -370,60 +389,88 @@ impl Encoder<'_> {
     /// branch. Fails if a plain object fits several records.
     fn union(&mut self, branches: &[Branch], json: Json<'_>, depth: usize) -> Result<(), DataError> {
         self.spend(branches.len())?;
-        let types = self.types;
-        let member = |position: usize| &types[branches[position].type_id];
-
         // Most unions only make a type optional, so that there is nothing to choose.
-        let mut possible =
-            (0..branches.len()).filter(|position| rank(member(*position), json.kind()).is_some());
-        if let (Some(position), None) = (possible.next(), possible.next())
+        if let Some(position) = self.only_branch_of_kind(branches, json.kind())
             && self.unwrapped(branches, json).is_none()
         {
-            return self.branch(branches, (position, json), depth);
+            return self.branch(branches, Candidate::plain(position, json), depth);
         }
 
-        // The part of a wrapped value is shorter than the whole.
-        let is_plain = |part: Json<'_>| part.0.len() == json.0.len();
-        let is_plain_record = |(position, part): (usize, Json<'_>)| {
-            is_plain(part) && matches!(member(position), Type::Record(_))
-        };
-        let mut candidates = self.candidates(branches, json).into_iter();
+        let candidates = self.candidates(branches, json);
         let mut errors = Vec::new();
-        while let Some(candidate) = candidates.next() {
-            if let Err(error) = self.branch(branches, candidate, depth) {
-                self.spend(WORK_PER_ERROR)?;
-                errors.push((candidate, error));
-                continue;
-            }
-
-            // Two kinds of events may have the same fields, and the wrong kind would be another message.
-            if is_plain_record(candidate) && self.spelling != Spelling::Default {
-                let mut others = candidates.filter(|other| is_plain_record(*other));
-                if let Some((other, _)) = others.find(|other| self.branch(branches, *other, depth).is_ok()) {
-                    let one = member(candidate.0).label();
-                    let other = member(other).label();
-                    return Err(DataError::new(format!(
-                        "the value fits {one} and {other}: write it as {{\"{one}\": ...}}"
-                    )));
+        for (index, &candidate) in candidates.iter().enumerate() {
+            match self.branch(branches, candidate, depth) {
+                Ok(()) => {
+                    return self.check_unambiguous(branches, candidate, &candidates[index + 1..], depth);
+                }
+                Err(error) => {
+                    self.spend(WORK_PER_ERROR)?;
+                    errors.push((candidate, error));
                 }
             }
+        }
+        Err(self.no_branch_fits(branches, json, errors))
+    }
+
+    /// Returns the position of the branch that may take this kind of JSON, if there is exactly one.
+    fn only_branch_of_kind(&self, branches: &[Branch], kind: JsonKind) -> Option<usize> {
+        let mut possible = (0..branches.len())
+            .filter(|position| rank(&self.types[branches[*position].type_id], kind).is_some());
+        let first = possible.next()?;
+        possible.next().is_none().then_some(first)
+    }
+
+    /// Fails if a plain object that was written as a record also fits one of the `later` records. Two kinds of events may
+    /// have the same fields, and the wrong kind would be another message.
+    fn check_unambiguous(
+        &mut self,
+        branches: &[Branch],
+        written: Candidate<'_>,
+        later: &[Candidate<'_>],
+        depth: usize,
+    ) -> Result<(), DataError> {
+        let types = self.types;
+        let type_of = |candidate: Candidate<'_>| &types[branches[candidate.position].type_id];
+        let is_plain_record =
+            |candidate: Candidate<'_>| !candidate.is_wrapped && matches!(type_of(candidate), Type::Record(_));
+        if !is_plain_record(written) || self.spelling == Spelling::Default {
             return Ok(());
         }
 
-        // No branch fits. If the value names a branch, the error of that one is the most useful.
-        let wrapped = errors.iter().position(|((_, part), _)| !is_plain(*part));
-        let labels = shortened(
-            &Vec::from_iter((0..branches.len()).map(|position| member(position).label())).join(", "),
-        );
-        Err(match (wrapped, errors.len()) {
-            (_, 0) => json.mismatch(&format!("one of the types {labels}")),
-            (Some(index), _) => errors.swap_remove(index).1,
-            (None, 1) => errors.swap_remove(0).1,
-            (None, _) => {
-                let ((first, _), error) = errors.swap_remove(0);
-                let tried = member(first).label();
+        for &other in later {
+            if is_plain_record(other) && self.branch(branches, other, depth).is_ok() {
+                let one = type_of(written).label();
+                let other = type_of(other).label();
+                return Err(DataError::new(format!(
+                    "the value fits {one} and {other}: write it as {{\"{one}\": ...}}"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the error for a value that no branch takes, from the errors of the candidates that were tried.
+    fn no_branch_fits(
+        &self,
+        branches: &[Branch],
+        json: Json<'_>,
+        mut errors: Vec<(Candidate<'_>, DataError)>,
+    ) -> DataError {
+        // If the value names a branch, the error of that one is the most useful.
+        if let Some(index) = errors.iter().position(|(candidate, _)| candidate.is_wrapped) {
+            return errors.swap_remove(index).1;
+        }
+
+        let label = |position: usize| self.types[branches[position].type_id].label();
+        let labels = shortened(&Vec::from_iter((0..branches.len()).map(label)).join(", "));
+        let is_only_error = errors.len() == 1;
+        match errors.into_iter().next() {
+            None => json.mismatch(&format!("one of the types {labels}")),
+            Some((_, error)) if is_only_error => error,
+            Some((first, error)) => {
+                let tried = label(first.position);
                 DataError::new(format!("the value fits none of the types {labels}; as {tried}: {error}"))
             }
-        })
+        }
     }
 }

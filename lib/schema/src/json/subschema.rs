@@ -3,13 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use referencing::{Draft, Resolver};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 /// Names of the types. `number` stands for the numbers that are not integers.
 const TYPE_NAMES: [&str; 7] = ["null", "boolean", "integer", "number", "string", "array", "object"];
 
 /// Keywords whose text is only for people.
 const NOTES: [&str; 3] = ["$comment", "description", "title"];
+
+/// Returns the members of an object that are not [`NOTES`]. In data, no key is a note.
+fn without_notes(object: &Map<String, Value>, is_data: bool) -> impl Iterator<Item = (&String, &Value)> {
+    object.iter().filter(move |(key, value)| is_data || !value.is_string() || !NOTES.contains(&key.as_str()))
+}
+
+/// Returns true if two objects have the same keys, apart from notes.
+fn have_same_keys(ours: &Map<String, Value>, theirs: &Map<String, Value>, is_data: bool) -> bool {
+    without_notes(ours, is_data).count() == without_notes(theirs, is_data).count()
+        && without_notes(ours, is_data).all(|(key, _)| theirs.contains_key(key))
+}
 
 /// Set of JSON types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -220,46 +231,45 @@ impl<'a> Subschema<'a> {
         self.get("$dynamicRef").or(self.get("$recursiveRef")).is_some()
     }
 
-    /// Returns true if both schemas and all that they refer to are equal, except for [`NOTES`]. `values` counts the work.
-    pub(super) fn is_same_as(&self, other: &Subschema<'a>, values: &mut usize) -> bool {
-        // The flag is true within `const` and `enum`, whose content is data: no key is a note there.
-        let mut open = VecDeque::from([(self.clone(), other.clone(), false)]);
-        let mut seen = BTreeSet::new();
-        while let Some((one, other, is_data)) = open.pop_back() {
-            *values += 1;
-            let pair =
-                |ours, theirs, starts_data| (one.wrap(ours), other.wrap(theirs), is_data || starts_data);
+    /// Returns true if both schemas and all that they refer to are equal, except for [`NOTES`]. Adds the number of compared
+    /// values to `work`.
+    pub(super) fn is_same_as(&self, other: &Subschema<'a>, work: &mut usize) -> bool {
+        // Pairs to compare, from the back. The flag is true within `const` and `enum`, whose content is data.
+        let mut pending = VecDeque::from([(self.clone(), other.clone(), false)]);
+        let mut followed_references = BTreeSet::new();
+        while let Some((one, other, is_data)) = pending.pop_back() {
+            *work += 1;
+            if one.draft != other.draft || one.has_dynamic_reference() {
+                return false;
+            }
+
             match (one.value, other.value) {
-                _ if one.draft != other.draft || one.has_dynamic_reference() => return false,
                 (Value::Object(ours), Value::Object(theirs)) => {
-                    let is_note = |(key, value): &(&String, &Value)| {
-                        !is_data && value.is_string() && NOTES.contains(&key.as_str())
-                    };
-                    let [kept, other_kept] =
-                        [ours, theirs].map(|map| map.iter().filter(|member| !is_note(member)));
-                    if kept.clone().count() != other_kept.count()
-                        || !kept.clone().all(|(key, _)| theirs.contains_key(key))
-                    {
+                    if !have_same_keys(ours, theirs, is_data) {
                         return false;
                     }
-
-                    // References come last, because most differences are near.
                     match (one.target(), other.target()) {
-                        (Some(ours), Some(theirs)) if seen.insert((ours.address(), theirs.address())) => {
-                            open.push_front((ours, theirs, false))
-                        }
+                        (None, None) => {}
                         (Some(_), None) | (None, Some(_)) => return false,
-                        _ => {}
+                        (Some(ours), Some(theirs)) => {
+                            // References come last, because most differences are near.
+                            if followed_references.insert((ours.address(), theirs.address())) {
+                                pending.push_front((ours, theirs, false));
+                            }
+                        }
                     }
 
-                    *values += ours.len();
-                    open.extend(
-                        kept.map(|(key, value)| pair(value, &theirs[key], key == "const" || key == "enum")),
-                    );
+                    *work += ours.len();
+                    for (key, value) in without_notes(ours, is_data) {
+                        let holds_data = is_data || key == "const" || key == "enum";
+                        pending.push_back((one.wrap(value), other.wrap(&theirs[key]), holds_data));
+                    }
                 }
                 (Value::Array(ours), Value::Array(theirs)) if ours.len() == theirs.len() => {
-                    *values += ours.len();
-                    open.extend(ours.iter().zip(theirs).map(|(ours, theirs)| pair(ours, theirs, false)));
+                    *work += ours.len();
+                    for (ours, theirs) in ours.iter().zip(theirs) {
+                        pending.push_back((one.wrap(ours), other.wrap(theirs), is_data));
+                    }
                 }
                 (ours, theirs) if ours != theirs => return false,
                 _ => {}

@@ -122,39 +122,50 @@ impl Comparison<'_> {
     /// Reports fields that a oneof of the reader has lost, and fields that it combines although the writer can set both.
     fn oneofs(&mut self, reader: &MessageDescriptor, writer: &MessageDescriptor) {
         for oneof in reader.oneofs().filter(|oneof| !oneof.is_synthetic()) {
-            // A oneof that has another name is still the same one if it has a member in common.
-            let is_same = |written: &OneofDescriptor| {
-                let is_member =
-                    |field: FieldDescriptor| oneof.fields().any(|read| read.number() == field.number());
-                written.name() == oneof.name() || written.fields().any(is_member)
-            };
-            let written: Vec<_> = writer.oneofs().filter(is_same).collect();
-            for (name, field) in
-                written.iter().flat_map(|oneof| oneof.fields().map(|field| (oneof.name(), field)))
-            {
-                if reader.get_field(field.number()).is_none() {
-                    self.report(
-                        field.full_name(),
-                        format!("the writer has this field in oneof {name}, but the reader lacks it"),
-                    );
-                }
-            }
+            self.lost_members(&oneof, reader, writer);
+            self.combined_members(&oneof, writer);
+        }
+    }
 
-            let members: Vec<_> =
-                oneof.fields().filter_map(|field| writer.get_field(field.number())).collect();
-            let Some((first, others)) = members.split_first() else { continue };
-            // The writer sets at most one of these fields only if it has them all in one oneof.
-            let first_oneof = first.containing_oneof();
-            if let Some(other) =
-                others.iter().find(|other| first_oneof.is_none() || other.containing_oneof() != first_oneof)
-            {
-                let first = first.name();
-                let other = other.name();
+    /// Reports the fields that the writer has in this oneof of the reader, and that the reader lacks altogether.
+    fn lost_members(
+        &mut self,
+        oneof: &OneofDescriptor,
+        reader: &MessageDescriptor,
+        writer: &MessageDescriptor,
+    ) {
+        // A oneof that has another name is still the same one if it has a member in common.
+        let is_member = |field: FieldDescriptor| oneof.fields().any(|read| read.number() == field.number());
+        let is_same =
+            |written: &OneofDescriptor| written.name() == oneof.name() || written.fields().any(is_member);
+
+        for written in writer.oneofs().filter(is_same) {
+            let name = written.name();
+            for field in written.fields().filter(|field| reader.get_field(field.number()).is_none()) {
                 self.report(
-                    oneof.full_name(),
-                    format!("the writer can set both {first} and {other}, but the reader keeps only one"),
+                    field.full_name(),
+                    format!("the writer has this field in oneof {name}, but the reader lacks it"),
                 );
             }
+        }
+    }
+
+    /// Reports a oneof of the reader if the writer can set two of its members.
+    fn combined_members(&mut self, oneof: &OneofDescriptor, writer: &MessageDescriptor) {
+        let members: Vec<_> = oneof.fields().filter_map(|field| writer.get_field(field.number())).collect();
+        let Some((first, others)) = members.split_first() else { return };
+
+        // Two fields exclude each other only if the writer has both in one oneof.
+        let first_oneof = first.containing_oneof();
+        let excludes_first =
+            |other: &FieldDescriptor| first_oneof.is_some() && other.containing_oneof() == first_oneof;
+        if let Some(other) = others.iter().find(|other| !excludes_first(other)) {
+            let first = first.name();
+            let other = other.name();
+            self.report(
+                oneof.full_name(),
+                format!("the writer can set both {first} and {other}, but the reader keeps only one"),
+            );
         }
     }
 }

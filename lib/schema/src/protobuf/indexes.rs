@@ -75,19 +75,10 @@ fn read_indexes<'a>(
     }
 
     let mut rest = bytes;
-    if let Some(path) = read_path(&mut rest) {
-        // Confluent's JavaScript serializer registers the entries of maps, but unlike Python's does not count them.
-        let fits = |message: &MessageDescriptor| {
-            DynamicMessage::decode(message.clone(), data.unwrap_or(rest))
-                .is_ok_and(|value| value.unknown_fields().next().is_none())
-        };
-        match (follow(file, &path, |_| true), follow(file, &path, |nested| !nested.is_map_entry())) {
-            (Some(all), Some(declared)) if all != declared && !fits(&all) && fits(&declared) => {
-                return Ok((declared, rest));
-            }
-            (Some(message), _) | (None, Some(message)) => return Ok((message, rest)),
-            (None, None) => {}
-        }
+    if let Some(path) = read_path(&mut rest)
+        && let Some(message) = message_at(file, &path, data.unwrap_or(rest))
+    {
+        return Ok((message, rest));
     }
 
     // The serializer of KafkaJS writes no indexes.
@@ -96,6 +87,27 @@ fn read_indexes<'a>(
     first
         .map(|message| (message, bytes))
         .ok_or_else(|| DataError::new("the message indexes name no message of the schema"))
+}
+
+/// Returns the message at a path, whose positions may or may not count the entry types of maps. Confluent's JavaScript
+/// serializer registers these types, but unlike Python's does not count them. If the two readings differ, the one that
+/// counts them is used, unless `data` fits only the other.
+fn message_at(file: &FileDescriptor, path: &[usize], data: &[u8]) -> Option<MessageDescriptor> {
+    let fits = |message: &MessageDescriptor| {
+        DynamicMessage::decode(message.clone(), data)
+            .is_ok_and(|value| value.unknown_fields().next().is_none())
+    };
+    let with_entries = follow(file, path, |_| true);
+    let without_entries = follow(file, path, |nested| !nested.is_map_entry());
+
+    if let (Some(with), Some(without)) = (&with_entries, &without_entries)
+        && with != without
+        && !fits(with)
+        && fits(without)
+    {
+        return without_entries;
+    }
+    with_entries.or(without_entries)
 }
 
 /// Returns the bytes after the indexes or the name, which may count in another file than that of `message`. Paths of four

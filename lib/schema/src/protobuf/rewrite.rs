@@ -72,6 +72,17 @@ pub(super) fn rewrite(source: &str, text_options: TextOptions) -> Rewritten {
     rewriter.result
 }
 
+fn starts_like_number(text: &str) -> bool {
+    text.starts_with(|c: char| c.is_ascii_digit() || c == '-')
+}
+
+/// Returns true if the first token of a statement is the type of a field. `block` is the first word of the enclosing block.
+fn starts_field_without_label(first: Token<'_>, block: Option<&str>) -> bool {
+    // A fully qualified type starts with a dot.
+    let may_be_type = first.is_word() || first.text == ".";
+    matches!(block, Some("message" | "extend")) && may_be_type && !KEYWORDS.contains(&first.text)
+}
+
 struct Rewriter<'a> {
     source: &'a str,
     /// Length of the start of the source that is in the result.
@@ -105,8 +116,8 @@ impl Rewriter<'_> {
         rest
     }
 
-    /// Turns a statement of an edition into proto2. Returns true if the statement starts only with the next token.
-    /// `block` is the first word of the enclosing block.
+    /// Turns a statement of an edition into proto2. Returns true if that removes its first token, so that the statement
+    /// starts with the next one. `block` is the first word of the enclosing block.
     fn start_statement(&mut self, tokens: &[Token<'_>], block: Option<&str>) -> bool {
         let first = tokens[0];
         let word = |index: usize| tokens.get(index).map_or("", |token| token.text);
@@ -115,35 +126,38 @@ impl Rewriter<'_> {
             return false;
         }
 
-        // The third token is a name or a value, which does not tell the kind of statement.
-        match [word(0), word(1), word(3)] {
-            ["edition", "=", ";"] if block.is_none() && tokens[2].is_string() => {
-                self.result.edition = Some(word(2).trim_matches(['"', '\'']).to_owned());
-                self.replace(first.start..tokens[2].end(), "syntax=\"proto2\"");
-            }
-            _ if self.result.edition.is_none() => {}
-            ["export" | "local", "message" | "enum", "{"] => {
+        let is_edition = block.is_none() && word(0) == "edition" && word(1) == "=" && word(3) == ";";
+        if is_edition && tokens[2].is_string() {
+            self.result.edition = Some(word(2).trim_matches(['"', '\'']).to_owned());
+            self.replace(first.start..tokens[2].end(), "syntax=\"proto2\"");
+            return false;
+        }
+        if self.result.edition.is_none() {
+            return false;
+        }
+
+        match [word(0), word(1), word(2), word(3)] {
+            ["export" | "local", "message" | "enum", _, "{"] => {
                 self.replace(first.start..first.end(), "");
                 return true;
             }
-            ["import", "option", _] => self.replace(tokens[1].start..tokens[1].end(), ""),
-            ["reserved", ..] if !word(1).starts_with(|c: char| c.is_ascii_digit() || c == '-') => {
-                let names = tokens[1..].iter().take_while(|token| token.is_word() || token.text == ",");
-                for name in names.filter(|token| token.is_word()) {
-                    self.replace(name.start..name.end(), &format!("\"{}\"", name.text));
-                }
-            }
+            ["import", "option", ..] => self.replace(tokens[1].start..tokens[1].end(), ""),
+            ["reserved", reserved, ..] if !starts_like_number(reserved) => self.quote_names(&tokens[1..]),
             // In proto2, every field except a map needs a label.
-            ["map", "<", _] => {}
-            [word, ..]
-                if matches!(block, Some("message" | "extend"))
-                    && (first.is_word() || word == ".")
-                    && !KEYWORDS.contains(&word) =>
-            {
-                self.replace(first.start..first.start, "optional ");
+            ["map", "<", ..] => {}
+            _ if starts_field_without_label(first, block) => {
+                self.replace(first.start..first.start, "optional ")
             }
             _ => {}
         }
         false
+    }
+
+    /// Puts quotes around the names in the list at the start, as proto2 requires for reserved names.
+    fn quote_names(&mut self, tokens: &[Token<'_>]) {
+        let list = tokens.iter().take_while(|token| token.is_word() || token.text == ",");
+        for name in list.filter(|token| token.is_word()) {
+            self.replace(name.start..name.end(), &format!("\"{}\"", name.text));
+        }
     }
 }

@@ -15,6 +15,25 @@ pub(super) struct Branch<'a> {
     listed: Option<&'a [Value]>,
 }
 
+impl<'a> Branch<'a> {
+    fn new(schema: Subschema<'a>) -> Self {
+        let values = Writer::new(vec![schema]);
+        let listed = values.parts.iter().flat_map(Subschema::value_lists).next();
+        Self { values, listed }
+    }
+
+    /// Returns false if the types or the listed values of a writer rule out this branch without a full comparison.
+    fn may_match(&self, types: Types, values: Option<&[&Value]>) -> bool {
+        if self.values.types.common(types).is_empty() {
+            return false;
+        }
+        match (self.listed, values) {
+            (Some(listed), Some(values)) => values.iter().any(|value| is_listed(listed, value)),
+            _ => true,
+        }
+    }
+}
+
 /// Branches that are ruled out by their types or constants for the cost of one comparison.
 const BRANCHES_PER_COMPARISON: usize = 100;
 
@@ -27,59 +46,58 @@ impl<'a> Comparison<'a> {
         keyword: &'static str,
         writer: &Writer<'a>,
     ) -> Found {
-        let branches = Rc::clone(self.branches.entry((reader.address(), keyword)).or_insert_with(|| {
-            let branch = |schema| {
-                let values = Writer::new(vec![schema]);
-                let listed = values.parts.iter().flat_map(Subschema::value_lists).next();
-                Branch { values, listed }
-            };
-            reader.children(keyword).into_iter().map(branch).collect()
-        }));
+        let new_branches = || reader.children(keyword).into_iter().map(Branch::new).collect();
+        let branches =
+            Rc::clone(self.branches.entry((reader.address(), keyword)).or_insert_with(new_branches));
 
         let mut found = Vec::new();
         for types in writer.types.split() {
-            let writer = Writer { types, ..writer.clone() };
-            let values = writer.values();
-            let has_no_values = values.as_ref().is_some_and(Vec::is_empty);
-            if !self.spend(branches.len() / BRANCHES_PER_COMPARISON) || has_no_values {
-                continue;
-            }
-
-            // Types and listed values rule out branches without a full comparison.
-            let may_match = |branch: &&Branch<'a>| match (branch.listed, &values) {
-                _ if branch.values.types.common(types).is_empty() => false,
-                (Some(listed), Some(values)) => values.iter().any(|value| is_listed(listed, value)),
-                _ => true,
-            };
-            let possible: Vec<_> = branches.iter().filter(may_match).map(|branch| &branch.values).collect();
-
-            let mut closest: Option<(usize, Found)> = None;
-            for (position, branch) in possible.iter().enumerate() {
-                let reasons = self.accepts(&branch.parts, &writer);
-                if closest.as_ref().is_none_or(|(_, best)| reasons.len() < best.len()) {
-                    closest = Some((position, reasons));
-                }
-                if closest.as_ref().is_some_and(|(_, best)| best.is_empty()) {
-                    break;
-                }
-            }
-
-            found.extend(match (closest, values) {
-                (None, Some(values)) => because(format!(
-                    "the writer allows {}, but no branch of the reader does",
-                    super::keywords::quoted(values[0])
-                )),
-                (None, None) => {
-                    because(format!("the writer allows {types}, but no branch of the reader does"))
-                }
-                // `oneOf` also rejects a value that matches a second branch.
-                (Some((position, reasons)), _) if reasons.is_empty() && keyword == "oneOf" => {
-                    self.only_branch(&possible, position, &writer)
-                }
-                (Some((_, reasons)), _) => reasons,
-            });
+            found.extend(self.choice_for_type(&branches, keyword, &Writer { types, ..writer.clone() }));
         }
         found
+    }
+
+    /// Looks for a branch of an `anyOf` or `oneOf` (`keyword`) that accepts a writer with one type.
+    fn choice_for_type(&mut self, branches: &[Branch<'a>], keyword: &str, writer: &Writer<'a>) -> Found {
+        let listed_values = writer.values();
+        let allows_no_value = listed_values.as_ref().is_some_and(Vec::is_empty);
+        if !self.spend(branches.len() / BRANCHES_PER_COMPARISON) || allows_no_value {
+            return Vec::new();
+        }
+
+        let possible: Vec<_> = branches
+            .iter()
+            .filter(|branch| branch.may_match(writer.types, listed_values.as_deref()))
+            .map(|branch| &branch.values)
+            .collect();
+        let Some((position, reasons)) = self.closest_branch(&possible, writer) else {
+            let allowed = match listed_values {
+                Some(values) => super::keywords::quoted(values[0]),
+                None => writer.types.to_string(),
+            };
+            return because(format!("the writer allows {allowed}, but no branch of the reader does"));
+        };
+
+        // `oneOf` also rejects a value that matches a second branch.
+        if reasons.is_empty() && keyword == "oneOf" {
+            return self.only_branch(&possible, position, writer);
+        }
+        reasons
+    }
+
+    /// Returns the position of the first branch with the fewest incompatibilities, and those.
+    fn closest_branch(&mut self, branches: &[&Writer<'a>], writer: &Writer<'a>) -> Option<(usize, Found)> {
+        let mut closest: Option<(usize, Found)> = None;
+        for (position, branch) in branches.iter().enumerate() {
+            let reasons = self.accepts(&branch.parts, writer);
+            if reasons.is_empty() {
+                return Some((position, reasons));
+            }
+            if closest.as_ref().is_none_or(|(_, fewest)| reasons.len() < fewest.len()) {
+                closest = Some((position, reasons));
+            }
+        }
+        closest
     }
 
     /// Checks that no value of a writer with one type matches a second branch of a `oneOf`.

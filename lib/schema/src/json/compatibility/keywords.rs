@@ -29,57 +29,83 @@ const LIMITS: [(&str, &str, Option<&str>, f64); 8] = [
 type Limit = (f64, i128, bool);
 
 /// Returns the demands of `reader` that the writer does not guarantee. With `is_exact`, defaults do not count.
-pub(super) fn compare(reader: &Subschema<'_>, values: &Writer<'_>, is_exact: bool) -> Vec<Incompatibility> {
-    let writer = &values.parts[..];
-    let types = values.types;
+pub(super) fn compare(reader: &Subschema<'_>, writer: &Writer<'_>, is_exact: bool) -> Vec<Incompatibility> {
     let mut found = Vec::new();
     let mut report =
         |path: &str, reason: String| found.push(Incompatibility { path: path.to_owned(), reason });
-    // Reports a keyword of the reader, unless `is_guaranteed` holds for a part of the writer and the reader's value.
-    let mut demand = |keyword: &str, is_guaranteed: &dyn Fn(&Subschema<'_>, &Value) -> bool| {
-        if let Some(wanted) =
-            reader.get(keyword).filter(|wanted| !writer.iter().any(|part| is_guaranteed(part, wanted)))
-        {
-            let theirs = writer.iter().find_map(|part| part.get(keyword));
-            let theirs = theirs.map_or_else(|| "none".to_owned(), quoted);
-            report("", format!("the reader has {keyword} {}, but the writer has {theirs}", quoted(wanted)));
-        }
-    };
 
-    for (_, keyword, exclusive, sign) in LIMITS.into_iter().filter(|(kind, ..)| types.overlaps(kind)) {
-        // A tighter limit compares as smaller, also if it is a lower limit: `sign` negates those.
-        let limit = |schema: &Subschema<'_>| limit(schema, keyword, exclusive, sign);
-        let is_minimum_count = exclusive.is_none() && sign < 0.0;
-        // Lengths and counts are never below 0, so only a minimum above 0 demands anything.
-        if !is_minimum_count || limit(reader).0 < 0.0 {
-            let (_, _, is_inclusive) = limit(reader);
-            let stated = if is_inclusive { keyword } else { exclusive.unwrap_or(keyword) };
-            demand(stated, &|part, _| limit(part) <= limit(reader));
-        }
-    }
-
-    if types.overlaps("number") {
-        demand("multipleOf", &|part, wanted| {
-            part.get("multipleOf")
-                .is_some_and(|step| decimal::is_multiple(&step.to_string(), &wanted.to_string()))
-        });
-    }
-    if types.overlaps("string") {
-        for keyword in ["pattern", "contentEncoding", "contentMediaType"] {
-            demand(keyword, &|part, wanted| part.get(keyword) == Some(wanted));
-        }
-    }
-    if types.overlaps("array") && reader.get("uniqueItems") == Some(&Value::Bool(true)) {
-        demand("uniqueItems", &|part, wanted| part.get("uniqueItems") == Some(wanted));
-    }
-
-    if let Some(reason) = unknown_value(reader, values) {
+    for reason in looser_limits(reader, writer) {
         report("", reason);
     }
-    if types.overlaps("object") {
-        required_names(reader, writer, is_exact, &mut report);
+    for reason in missing_constraints(reader, writer) {
+        report("", reason);
+    }
+    if let Some(reason) = unknown_value(reader, writer) {
+        report("", reason);
+    }
+    if writer.types.overlaps("object") {
+        required_names(reader, &writer.parts, is_exact, &mut report);
     }
     found
+}
+
+/// Describes the [`LIMITS`] of the reader that the writer's values may exceed.
+fn looser_limits(reader: &Subschema<'_>, writer: &Writer<'_>) -> Vec<String> {
+    let mut reasons = Vec::new();
+    for (_, keyword, exclusive, sign) in LIMITS.into_iter().filter(|(kind, ..)| writer.types.overlaps(kind)) {
+        // A tighter limit compares as smaller, also if it is a lower limit: `sign` negates those.
+        let limit_of = |schema: &Subschema<'_>| limit(schema, keyword, exclusive, sign);
+        let demanded = limit_of(reader);
+        let (signed_bound, _, is_inclusive) = demanded;
+
+        // Lengths and counts are never below 0, so only a minimum above 0 demands anything.
+        let is_minimum_count = exclusive.is_none() && sign < 0.0;
+        if is_minimum_count && signed_bound >= 0.0 {
+            continue;
+        }
+        let stated = if is_inclusive { keyword } else { exclusive.unwrap_or(keyword) };
+        reasons.extend(unmet(reader, writer, stated, |part, _| limit_of(part) <= demanded));
+    }
+    reasons
+}
+
+/// Describes the reader's constraints on steps of numbers, the content of strings and unique items that the writer lacks.
+fn missing_constraints(reader: &Subschema<'_>, writer: &Writer<'_>) -> Vec<String> {
+    let unless_equal =
+        |keyword: &str| unmet(reader, writer, keyword, |part, wanted| part.get(keyword) == Some(wanted));
+
+    let mut reasons = Vec::new();
+    if writer.types.overlaps("number") {
+        reasons.extend(unmet(reader, writer, "multipleOf", |part, wanted| {
+            let step = part.get("multipleOf");
+            step.is_some_and(|step| decimal::is_multiple(&step.to_string(), &wanted.to_string()))
+        }));
+    }
+    if writer.types.overlaps("string") {
+        for keyword in ["pattern", "contentEncoding", "contentMediaType"] {
+            reasons.extend(unless_equal(keyword));
+        }
+    }
+    if writer.types.overlaps("array") && reader.get("uniqueItems") == Some(&Value::Bool(true)) {
+        reasons.extend(unless_equal("uniqueItems"));
+    }
+    reasons
+}
+
+/// Describes a keyword of the reader, unless `guarantees` holds for a part of the writer and the reader's value.
+fn unmet(
+    reader: &Subschema<'_>,
+    writer: &Writer<'_>,
+    keyword: &str,
+    guarantees: impl Fn(&Subschema<'_>, &Value) -> bool,
+) -> Option<String> {
+    let wanted = reader.get(keyword)?;
+    if writer.parts.iter().any(|part| guarantees(part, wanted)) {
+        return None;
+    }
+    let theirs = writer.parts.iter().find_map(|part| part.get(keyword));
+    let theirs = theirs.map_or_else(|| "none".to_owned(), quoted);
+    Some(format!("the reader has {keyword} {}, but the writer has {theirs}", quoted(wanted)))
 }
 
 fn limit(schema: &Subschema<'_>, keyword: &str, exclusive: Option<&str>, sign: f64) -> Limit {

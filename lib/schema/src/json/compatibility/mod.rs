@@ -107,11 +107,7 @@ impl<'a> Comparison<'a> {
             return Vec::new();
         }
 
-        let addresses = |parts: &[Subschema<'_>]| parts.iter().map(Subschema::address).collect();
-        let chosen =
-            writer.chosen.iter().map(|choice| (choice.owner.address(), choice.keyword, choice.position));
-        let key =
-            (addresses(reader), addresses(&writer.parts), writer.types, chosen.collect(), self.is_exact);
+        let key = self.key_of(reader, writer);
         if let Some(found) = self.known.get(&key) {
             return found.clone();
         }
@@ -119,23 +115,7 @@ impl<'a> Comparison<'a> {
         // A comparison in progress counts as compatible, which ends the recursion of recursive schemas.
         self.known.insert(key.clone(), Vec::new());
         let compatible_before = self.compatible.len();
-        let changed: Vec<_> =
-            reader.iter().filter(|part| !self.is_unchanged(part, writer)).cloned().collect();
-        self.depth += 1;
-        let all: Found = match writer.branches() {
-            Some(branches) if !changed.is_empty() => {
-                branches.iter().flat_map(|branch| self.accepts(&changed, branch)).collect()
-            }
-            _ => changed.iter().flat_map(|part| self.part(part, writer)).collect(),
-        };
-        self.depth -= 1;
-
-        let mut found = Found::new();
-        for incompatibility in all {
-            if found.len() < MAX_INCOMPATIBILITIES && !found.contains(&incompatibility) {
-                found.push(incompatibility);
-            }
-        }
+        let found = self.compare_parts(reader, writer);
 
         if found.is_empty() {
             self.compatible.push(key);
@@ -147,6 +127,37 @@ impl<'a> Comparison<'a> {
             self.known.insert(key, found.clone());
         }
         found
+    }
+
+    /// Returns the key under which the result of a comparison is cached.
+    fn key_of(&self, reader: &[Subschema<'a>], writer: &Writer<'a>) -> Key {
+        let addresses = |parts: &[Subschema<'_>]| parts.iter().map(Subschema::address).collect();
+        let chosen =
+            writer.chosen.iter().map(|choice| (choice.owner.address(), choice.keyword, choice.position));
+        (addresses(reader), addresses(&writer.parts), writer.types, chosen.collect(), self.is_exact)
+    }
+
+    /// Compares the changed parts of the reader with the writer, or with each of its branches if it has a choice left.
+    /// Returns the first distinct incompatibilities.
+    fn compare_parts(&mut self, reader: &[Subschema<'a>], writer: &Writer<'a>) -> Found {
+        let changed: Vec<_> =
+            reader.iter().filter(|part| !self.is_unchanged(part, writer)).cloned().collect();
+        self.depth += 1;
+        let all: Found = match writer.branches() {
+            Some(branches) if !changed.is_empty() => {
+                branches.iter().flat_map(|branch| self.accepts(&changed, branch)).collect()
+            }
+            _ => changed.iter().flat_map(|part| self.part(part, writer)).collect(),
+        };
+        self.depth -= 1;
+
+        let mut distinct = Found::new();
+        for incompatibility in all {
+            if distinct.len() < MAX_INCOMPATIBILITIES && !distinct.contains(&incompatibility) {
+                distinct.push(incompatibility);
+            }
+        }
+        distinct
     }
 
     /// Returns true if the writer has the same schema among its parts.
@@ -198,6 +209,7 @@ impl<'a> Comparison<'a> {
 
     /// Compares the properties of objects: named ones, patterns, additional ones, and schemas that depend on a property.
     fn properties(&mut self, reader: &Subschema<'a>, writer: &Writer<'a>) -> Found {
+        // Each name and pattern that either side lists is compared.
         let mut schemas = writer.gather(|part| part.evaluators(Side::Writer));
         schemas.extend(reader.evaluators(Side::Reader));
         let keys = |keyword| -> BTreeSet<&'a str> {
@@ -205,7 +217,8 @@ impl<'a> Comparison<'a> {
         };
         let names = keys("properties");
         let patterns = keys("patternProperties");
-        if !self.spend(names.len() * (patterns.len() * PATTERN_COST + schemas.len() / 2)) {
+        let cost_per_name = patterns.len() * PATTERN_COST + schemas.len() / 2;
+        if !self.spend(names.len() * cost_per_name) {
             return Vec::new();
         }
 
@@ -219,15 +232,24 @@ impl<'a> Comparison<'a> {
                 self.property(reader, writer, Member::Pattern(pattern)),
             ));
         }
+        found.extend(self.additional_properties(reader, writer));
+        found.extend(self.dependent_schemas(reader, writer));
+        found
+    }
 
+    /// Compares the schemas for the properties that neither a name nor a pattern covers.
+    fn additional_properties(&mut self, reader: &Subschema<'a>, writer: &Writer<'a>) -> Found {
         let of_reader = reader.member(Member::Other, Side::Reader);
         let of_writer = writer.member(Member::Other);
         if of_reader.iter().any(Subschema::is_false) && !of_writer.iter().any(Subschema::is_false) {
-            found.extend(because("the writer allows additional properties, but the reader does not"));
-        } else {
-            found.extend(within("*", self.check(of_reader, of_writer)));
+            return because("the writer allows additional properties, but the reader does not");
         }
+        within("*", self.check(of_reader, of_writer))
+    }
 
+    /// Compares the schemas that apply to an object only if it has a certain property.
+    fn dependent_schemas(&mut self, reader: &Subschema<'a>, writer: &Writer<'a>) -> Found {
+        let mut found = Vec::new();
         // An array lists required names instead of a schema. `keywords::compare` checks those.
         for keyword in ["dependencies", "dependentSchemas"] {
             for (name, value) in reader.entries(keyword).filter(|(_, value)| !value.is_array()) {

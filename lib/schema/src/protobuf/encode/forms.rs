@@ -24,6 +24,27 @@ fn json_type(json: Json<'_>) -> Option<&str> {
     Some(name.unquoted()).filter(|name| key == TYPE && JSON_TYPES.contains(name))
 }
 
+/// Returns true if JSON must be read as the fields of a message, and not as the message's own form.
+fn is_written_as_fields(message: &MessageLayout, json: Json<'_>) -> bool {
+    let is_object = json.kind() == JsonKind::Object;
+    match message.form {
+        Form::Fields => true,
+        // These take any JSON, so an object stands for their fields only if it names the message as its type.
+        Form::Value | Form::Struct | Form::ListValue => json_type(json) == Some(&message.name),
+        // The own form is an object with a type. The fields have the type URL under its field name instead.
+        Form::Any => {
+            let has_url_field = || message.fields[0].names.iter().any(|name| json.member(name).is_some());
+            !is_object || (json.member(TYPE).is_none() && has_url_field())
+        }
+        // An object may be either, which `decimal_object` decides.
+        Form::Decimal => false,
+        // These forms are never objects.
+        Form::VariableDecimal | Form::Wrapper | Form::FieldMask | Form::Timestamp | Form::Duration => {
+            is_object
+        }
+    }
+}
+
 fn timestamp(json: Json<'_>) -> Result<(i64, i64), DataError> {
     let nanos = time::parse(Temporal::Timestamp(9), json)?;
     let seconds = nanos.div_euclid(NANOS_PER_SECOND) as i64;
@@ -48,27 +69,13 @@ fn duration(json: Json<'_>) -> Result<(i64, i64), DataError> {
 impl<'j> Encoder<'_, 'j> {
     /// Writes the fields of a message that is in its own form. Returns false and writes nothing if it is not.
     pub(super) fn own_form(&mut self, message: &MessageLayout, json: Json<'j>) -> Result<bool, DataError> {
-        let is_object = json.kind() == JsonKind::Object;
-        let has_first_field = || {
-            let names = &message.fields[0].names;
-            json.member(&names[0]).or(json.member(&names[1])).is_some()
-        };
-
         match message.form {
-            // These take any JSON, so an object stands for their fields only if it names the message as its type.
-            Form::Value | Form::Struct | Form::ListValue if json_type(json) == Some(&message.name) => {
-                return Ok(false);
-            }
+            Form::Fields => return Ok(false),
+            _ if is_written_as_fields(message, json) => return Ok(false),
             Form::Value => self.json_value(message, json)?,
             Form::Struct | Form::ListValue => self.field(&message.fields[0], json)?,
-            Form::Any if !is_object || (json.member(TYPE).is_none() && has_first_field()) => {
-                return Ok(false);
-            }
             Form::Any => self.nested(|this| this.any(json))?,
-            Form::Decimal if is_object => return self.decimal_object(json),
-            Form::Fields => return Ok(false),
-            // The remaining forms are never objects, so an object has the fields of the message.
-            _ if is_object => return Ok(false),
+            Form::Decimal if json.kind() == JsonKind::Object => return self.decimal_object(json),
             Form::Decimal => self.decimal(json, None)?,
             Form::VariableDecimal => {
                 let Decimal { unscaled, scale } = Decimal::parse(json.unquoted())?;
@@ -166,30 +173,40 @@ impl<'j> Encoder<'_, 'j> {
         }
 
         let start = self.out.len();
-        self.sized(2, |this| match (this.layouts.of_url(&url), json.member(UNKNOWN)) {
-            (_, Some(data)) if key_count == 2 => {
-                base64(data).map(|data| this.out.extend(data)).map_err(|error| error.in_field(UNKNOWN))
-            }
-            (Some(inner), _) if inner.form.is_inlined_in_any() => this.fields(inner, json, true),
-            (_, None) if key_count == 1 => Ok(()),
-            (Some(inner), _) => match json.member("value") {
-                Some(value) if key_count == 2 => {
-                    this.message(inner, value).map_err(|error| error.in_field("value"))
-                }
-                _ => Err(DataError::new(format!(
-                    "an Any with a {} has only the keys {TYPE} and value",
-                    inner.name
-                ))),
-            },
-            (None, _) => {
-                Err(DataError::new(format!("the schema and its imports lack {url:?}")).in_field(TYPE))
-            }
-        })?;
+        self.sized(2, |this| this.content_of_any(json, &url, key_count))?;
 
         // Empty bytes are left out: there is only the tag and the length.
         if self.out.len() == start + 2 {
             self.out.truncate(start);
         }
         Ok(())
+    }
+
+    /// Writes the message inside an `Any`. `key_count` is the number of keys of its object, including the one of the `url`.
+    fn content_of_any(&mut self, json: Json<'j>, url: &str, key_count: usize) -> Result<(), DataError> {
+        let has_only_url = key_count == 1;
+        let only_other_member = |key: &str| if key_count == 2 { json.member(key) } else { None };
+
+        if let Some(data) = only_other_member(UNKNOWN) {
+            self.out.extend(base64(data).map_err(|error| error.in_field(UNKNOWN))?);
+            return Ok(());
+        }
+
+        let layouts = self.layouts;
+        match layouts.of_url(url) {
+            Some(inner) if inner.form.is_inlined_in_any() => {
+                let has_type = true;
+                self.fields(inner, json, has_type)
+            }
+            _ if has_only_url => Ok(()),
+            Some(inner) => match only_other_member("value") {
+                Some(value) => self.message(inner, value).map_err(|error| error.in_field("value")),
+                None => Err(DataError::new(format!(
+                    "an Any with a {} has only the keys {TYPE} and value",
+                    inner.name
+                ))),
+            },
+            None => Err(DataError::new(format!("the schema and its imports lack {url:?}")).in_field(TYPE)),
+        }
     }
 }

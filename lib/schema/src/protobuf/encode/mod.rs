@@ -85,6 +85,16 @@ fn integer_bits(integer: Integer, text: &str) -> Option<u64> {
     }
 }
 
+/// Returns the bits of a map key that is a number or a boolean, and 0 for a string.
+fn key_bits(key_field: &FieldLayout, key: &str) -> Result<u64, DataError> {
+    let bits = match key_field.value_type {
+        ValueType::Integer(integer) => integer_bits(integer, key),
+        ValueType::Bool => key.parse::<bool>().ok().map(u64::from),
+        _ => Some(0),
+    };
+    bits.ok_or_else(|| DataError::new(format!("the key is not a valid {}", key_field.type_name)))
+}
+
 fn enum_bits(enumeration: &EnumLayout, json: Json<'_>) -> Result<u64, DataError> {
     let number = match json.kind() {
         JsonKind::String => enumeration.numbers.get(&*json.string("")?).copied(),
@@ -152,6 +162,7 @@ impl<'j> Encoder<'_, 'j> {
             }
         }
 
+        // The check below covers only fields, but the type and the precisions must not be set twice either.
         if has_type || !annotations.precisions.is_empty() {
             json.check_keys()?;
         }
@@ -198,47 +209,61 @@ impl<'j> Encoder<'_, 'j> {
         let annotations = self.list_members(message, json, has_type)?;
         let end = self.stack.len();
 
-        // The members on the stack have the order of the fields, so `index` only moves forward.
-        let mut index = start;
-        let mut set_in_oneof: Vec<Option<&str>> = vec![None; message.oneofs.len()];
+        // The members on the stack have the order of the fields, so each one is met in turn.
+        let mut next_member = start;
+        let mut set_in_oneof = vec![None; message.oneofs.len()];
         for (position, field) in message.fields.iter().enumerate() {
-            let given = self.stack[index..end]
-                .first()
-                .filter(|member| member.position == position)
-                .map(|member| member.value);
-            index += usize::from(given.is_some());
-            let value = given.filter(|value| value.kind() != JsonKind::Null || self.holds_null(field));
-            let precision = annotations.precisions.iter().find(|precision| precision.position == position);
-
-            // Decoding writes null for a required field that the data lacks.
-            let may_lack = || {
-                field.shape != Shape::Single(Presence::Required)
-                    || given.is_some() && self.origin == Origin::Decoded
-            };
-            // Note this field as the one that is set in its oneof. An earlier one is a conflict.
-            let conflict = value
-                .and(field.oneof)
-                .and_then(|oneof| Some((oneof, set_in_oneof[oneof].replace(&field.names[0])?)));
-
-            match (value, precision, conflict) {
-                (None, None, _) if may_lack() => Ok(()),
-                (None, ..) => Err(DataError::new("it is required")),
-                (.., Some((oneof, other))) => Err(DataError::new(format!(
-                    "only one field of {} can be set, and {other} is set",
-                    message.oneofs[oneof]
-                ))),
-                (Some(value), Some(precision), _) => {
-                    self.sized(field.number, |this| this.decimal(value, Some(precision.value)))
-                }
-                (Some(value), None, _) => self.field(field, value),
+            let mut value = None;
+            if next_member < end && self.stack[next_member].position == position {
+                value = Some(self.stack[next_member].value);
+                next_member += 1;
             }
-            .map_err(|error| error.in_field(&field.names[0]))?;
+            let precision = annotations.precisions.iter().find(|precision| precision.position == position);
+            let precision = precision.map(|precision| precision.value);
+
+            self.member(message, field, value, precision, &mut set_in_oneof)
+                .map_err(|error| error.in_field(&field.names[0]))?;
         }
 
         self.stack.truncate(start);
-        annotations
-            .unknown
-            .map_or(Ok(()), |json| self.unknown(message, json).map_err(|error| error.in_field(UNKNOWN)))
+        if let Some(unknown) = annotations.unknown {
+            self.unknown(message, unknown).map_err(|error| error.in_field(UNKNOWN))?;
+        }
+        Ok(())
+    }
+
+    /// Writes a field if the object has a value for it, or else checks that it may be missing. `precision` is that of a
+    /// decimal. `set_in_oneof` has the name of the field that is set in each oneof so far.
+    fn member<'m>(
+        &mut self,
+        message: &MessageLayout,
+        field: &'m FieldLayout,
+        json: Option<Json<'j>>,
+        precision: Option<Json<'j>>,
+        set_in_oneof: &mut [Option<&'m str>],
+    ) -> Result<(), DataError> {
+        let Some(value) = json.filter(|value| value.kind() != JsonKind::Null || self.holds_null(field))
+        else {
+            // Decoding writes null for a required field that the data lacks.
+            let is_decoded_null = json.is_some() && self.origin == Origin::Decoded;
+            let is_required = field.shape == Shape::Single(Presence::Required) && !is_decoded_null;
+            if is_required || precision.is_some() {
+                return Err(DataError::new("it is required"));
+            }
+            return Ok(());
+        };
+
+        if let Some(oneof) = field.oneof
+            && let Some(other) = set_in_oneof[oneof].replace(&field.names[0])
+        {
+            let oneof = &message.oneofs[oneof];
+            return Err(DataError::new(format!("only one field of {oneof} can be set, and {other} is set")));
+        }
+
+        match precision {
+            Some(_) => self.sized(field.number, |this| this.decimal(value, precision)),
+            None => self.field(field, value),
+        }
     }
 
     /// Returns true if `null` is a value of the field, and does not mean that it is missing.
@@ -295,17 +320,8 @@ impl<'j> Encoder<'_, 'j> {
         let mut keys = Vec::new();
         for member in json.members()? {
             let (key, value) = member?;
-            // `None` marks an invalid key. A string key has no bits.
-            let bits = match key_field.value_type {
-                ValueType::Integer(integer) => integer_bits(integer, &key),
-                ValueType::Bool => key.parse::<bool>().ok().map(u64::from),
-                _ => Some(0),
-            };
-
+            let bits = key_bits(key_field, &key).map_err(|error| error.in_field(&key))?;
             self.sized(number, |this| {
-                let bits = bits.ok_or_else(|| {
-                    DataError::new(format!("the key is not a valid {}", key_field.type_name))
-                })?;
                 match key_field.value_type.wire_type() {
                     WireType::Sized => wire::write_sized(1, key.as_bytes(), this.out),
                     wire_type => {
@@ -313,7 +329,8 @@ impl<'j> Encoder<'_, 'j> {
                         wire::write_bits(bits, wire_type, this.out);
                     }
                 }
-                this.value(value_field, value, true)
+                let keeps_zero = true;
+                this.value(value_field, value, keeps_zero)
             })
             .map_err(|error| error.in_field(&key))?;
             keys.push((bits, key));
@@ -322,9 +339,13 @@ impl<'j> Encoder<'_, 'j> {
         // Numbers are compared by their bits, because different texts can spell the same one.
         keys.sort_unstable();
         let is_text = key_field.value_type == ValueType::String;
-        let twice =
-            keys.windows(2).find(|pair| if is_text { pair[0] == pair[1] } else { pair[0].0 == pair[1].0 });
-        twice.map_or(Ok(()), |pair| Err(DataError::set_twice(&pair[1].1)))
+        for ((earlier_bits, earlier_key), (bits, key)) in keys.iter().zip(keys.iter().skip(1)) {
+            let is_repeated = if is_text { key == earlier_key } else { bits == earlier_bits };
+            if is_repeated {
+                return Err(DataError::set_twice(key));
+            }
+        }
+        Ok(())
     }
 
     /// Writes one value with its tag. Zero and the empty string are left out, unless `keeps_zero` is set.
