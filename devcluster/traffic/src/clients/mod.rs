@@ -114,6 +114,7 @@ impl ClientTable {
                 Some(RequestKind::OffsetCommit(commit)) if !served.has_failed() => {
                     client.commits.add(&commit, &mut conn.commits, now);
                 }
+                // A failed commit can show that its member was removed from the group.
                 request => member_event = request.and_then(|request| MemberEvent::of(&request, served)),
             },
             _ => {}
@@ -302,22 +303,19 @@ impl ClientTable {
         }
     }
 
-    /// Merges producers with numbered ids, such as Java's `producer-1`, if together they are a producer per record. Only
-    /// the series of the client `number` is examined. The merged client has an id such as `producer-*`.
+    /// Merges a series of producers with numbered ids, such as Java's `producer-1`, if the application creates one for
+    /// each record. Only the series of the client `number` is examined. The merged client has an id such as `producer-*`.
     fn merge_series(&mut self, number: ClientNumber, now: Now) {
-        let Some(topic) =
-            self.clients.get(&number).and_then(|client| client.producing.last_single_use_topic())
-        else {
-            return;
-        };
+        let Some(client) = self.clients.get(&number) else { return };
+        let Some(topic) = client.producing.last_single_use_topic() else { return };
 
+        // A single use is a producer that connects, sends one record to the topic and disconnects.
         let recent_uses = |client: &ClientStats| client.producing.recent_single_uses(topic, now.mono);
-        let is_single_use = |client: &&ClientStats| client.connections == 0 && recent_uses(client) > 0;
-        let Some(series) =
-            self.clients.get(&number).filter(is_single_use).and_then(|client| client.identity.series())
-        else {
+        let is_single_use = |client: &ClientStats| client.connections == 0 && recent_uses(client) > 0;
+        if !is_single_use(client) {
             return;
-        };
+        }
+        let Some(series) = client.identity.series() else { return };
 
         let mut members = Vec::new();
         let mut total_uses = 0;

@@ -50,6 +50,53 @@ pub(super) enum Membership {
     Left,
 }
 
+impl Membership {
+    /// Returns the meaning of a `JoinGroup` request, if it has one.
+    fn of_join(join: &JoinGroupRequest, served: &ServedRequest) -> Option<Self> {
+        let response = served.decoded_response()?;
+        if is_removed(served) {
+            return Some(Self::Left);
+        }
+        // A new member has no id. Since KIP-394, it gets one together with this error.
+        if served.errors.contains(&ErrorCode::MEMBER_ID_REQUIRED) {
+            return Some(Self::Arrived);
+        }
+        if served.has_failed() {
+            return None;
+        }
+        if join.member_id.is_empty() {
+            return Some(Self::Arrived);
+        }
+
+        let is_consumer = join.protocol_type.as_str() == "consumer";
+        match response {
+            ResponseKind::JoinGroup(response) if is_consumer => Some(Self::Joined(response.generation_id)),
+            _ => None,
+        }
+    }
+
+    /// Returns the meaning of a heartbeat, if it has one. A member joins with epoch 0, and leaves with a negative one.
+    fn of_heartbeat(member_epoch: i32, served: &ServedRequest) -> Option<Self> {
+        if is_removed(served) {
+            return Some(Self::Left);
+        }
+        if served.has_failed() {
+            return None;
+        }
+        Some(match member_epoch {
+            ..0 => Self::Left,
+            0 => Self::Arrived,
+            1.. => Self::Alive,
+        })
+    }
+}
+
+/// Returns true if the response tells a member that it no longer belongs to its group.
+fn is_removed(served: &ServedRequest) -> bool {
+    served.errors.contains(&ErrorCode::UNKNOWN_MEMBER_ID)
+        || served.errors.contains(&ErrorCode::FENCED_MEMBER_EPOCH)
+}
+
 /// Request of a member of a group.
 #[derive(Debug)]
 pub(super) struct MemberEvent {
@@ -64,29 +111,12 @@ pub(super) struct MemberEvent {
 impl MemberEvent {
     /// Returns the meaning of a request for its group, if it has one.
     pub(super) fn of(request: &RequestKind, served: &ServedRequest) -> Option<Self> {
-        let has = |code| served.errors.contains(&code);
-        let is_removed = has(ErrorCode::UNKNOWN_MEMBER_ID) || has(ErrorCode::FENCED_MEMBER_EPOCH);
-        // A heartbeat joins with member epoch 0, and leaves with a negative one.
-        let of_epoch = |epoch: i32| match epoch {
-            _ if is_removed => Some(Membership::Left),
-            _ if served.has_failed() => None,
-            0 => Some(Membership::Arrived),
-            ..0 => Some(Membership::Left),
-            _ => Some(Membership::Alive),
-        };
+        let is_removed = is_removed(served);
+        let of_epoch = |epoch| Membership::of_heartbeat(epoch, served);
 
         let (group, membership, reason) = match request {
             RequestKind::JoinGroup(join) => {
-                let membership = match served.decoded_response()? {
-                    _ if is_removed => Membership::Left,
-                    _ if has(ErrorCode::MEMBER_ID_REQUIRED) => Membership::Arrived,
-                    _ if served.has_failed() => return None,
-                    _ if join.member_id.is_empty() => Membership::Arrived,
-                    _ if join.protocol_type.as_str() != "consumer" => return None,
-                    ResponseKind::JoinGroup(response) => Membership::Joined(response.generation_id),
-                    _ => return None,
-                };
-                (&join.group_id, membership, join.reason.as_ref())
+                (&join.group_id, Membership::of_join(join, served)?, join.reason.as_ref())
             }
             RequestKind::LeaveGroup(leave) => (
                 &leave.group_id,
@@ -147,13 +177,13 @@ struct GroupHistory {
 pub(super) struct Rebalances(HashMap<String, GroupHistory>);
 
 impl Rebalances {
-    /// Handles an event on a connection. Returns a finding for its client if the event continues a loop. `is_own` returns
-    /// true for the open connections of this client.
+    /// Handles an event on a connection. Returns a finding for its client if the event continues a rebalance loop.
+    /// `is_same_client` returns true for the open connections of this client.
     pub(super) fn add(
         &mut self,
         event: MemberEvent,
         conn: ConnKey,
-        is_own: impl Fn(ConnKey) -> bool,
+        is_same_client: impl Fn(ConnKey) -> bool,
         now: Now,
     ) -> Option<ClientFinding> {
         let MemberEvent { group, membership, reason, subscription } = event;
@@ -171,27 +201,29 @@ impl Rebalances {
         }
 
         // Each pattern is counted, and yields a peak only when it has occurred often enough.
-        let (pattern, peak, reason) = match membership {
-            Membership::Alive => return None,
+        match membership {
+            Membership::Alive => None,
             Membership::Left => {
-                // A removed member can learn of it several times, and only its first request has the reason.
-                let earlier = history.departure.take().filter(|earlier| earlier.conn == conn);
-                let reason = reason.or(earlier.and_then(|earlier| earlier.reason));
-                history.departure = Some(Departure { at: now.mono, conn, reason });
-                return None;
+                history.left(Departure { at: now.mono, conn, reason });
+                None
             }
-            Membership::Arrived => match history.departure.take()? {
-                left if is_own(left.conn) => {
-                    (Pattern::Return, history.returns.add(now, RETURNS)?, left.reason)
+            Membership::Arrived => {
+                let departure = history.departure.take()?;
+                if is_same_client(departure.conn) {
+                    let peak = history.returns.add(now, RETURNS)?;
+                    Some(Pattern::Return.finding(&group, peak, departure.reason))
+                } else if now.mono - departure.at <= REPLACEMENT_PAUSE {
+                    let peak = history.replacements.add(now, REBALANCES)?;
+                    Some(Pattern::Replacement.finding(&group, peak, departure.reason))
+                } else {
+                    None
                 }
-                left if now.mono - left.at <= REPLACEMENT_PAUSE => {
-                    (Pattern::Replacement, history.replacements.add(now, REBALANCES)?, left.reason)
-                }
-                _ => return None,
-            },
-            Membership::Joined(generation) => (Pattern::NoChange, history.joined(generation, now)?, reason),
-        };
-        Some(pattern.finding(&group, peak, reason))
+            }
+            Membership::Joined(generation) => {
+                let peak = history.joined(generation, now)?;
+                Some(Pattern::NoChange.finding(&group, peak, reason))
+            }
+        }
     }
 
     pub(super) fn forced(&mut self, group: &str, now: Mono) {
@@ -225,6 +257,14 @@ impl GroupHistory {
             self.subscriptions.push_front(subscription);
         }
         is_new
+    }
+
+    /// Remembers the last departure. A removed member can learn of it several times, and only its first request has the
+    /// reason, so that one is kept.
+    fn left(&mut self, mut departure: Departure) {
+        let earlier = self.departure.take().filter(|earlier| earlier.conn == departure.conn);
+        departure.reason = departure.reason.or(earlier.and_then(|earlier| earlier.reason));
+        self.departure = Some(departure);
     }
 
     fn joined(&mut self, generation: i32, now: Now) -> Option<Peak> {
