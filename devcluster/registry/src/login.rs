@@ -34,6 +34,20 @@ pub struct Login {
 #[derive(Default)]
 pub(crate) struct Session(Mutex<Option<(HeaderValue, Instant)>>);
 
+impl Session {
+    fn has_accepted(&self, credentials: Option<&HeaderValue>) -> bool {
+        let accepted = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        accepted
+            .as_ref()
+            .is_some_and(|(known, at)| Some(known) == credentials && at.elapsed() < SESSION_LIFETIME)
+    }
+
+    fn accept(&self, credentials: Option<&HeaderValue>) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
+            credentials.map(|header| (header.clone(), Instant::now()));
+    }
+}
+
 impl Login {
     /// Succeeds if the brokers in `options` accept the credentials in the headers. Each mechanism that can use them is
     /// tried. The session remembers accepted credentials for `SESSION_LIFETIME`.
@@ -43,12 +57,8 @@ impl Login {
         headers: &HeaderMap,
         options: impl FnOnce() -> Options,
     ) -> Result<(), ApiError> {
-        let accepted = || session.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let offered = headers.get(AUTHORIZATION);
-        let is_already_accepted = accepted()
-            .as_ref()
-            .is_some_and(|(known, at)| Some(known) == offered && at.elapsed() < SESSION_LIFETIME);
-        if is_already_accepted {
+        let credentials = headers.get(AUTHORIZATION);
+        if session.has_accepted(credentials) {
             return Ok(());
         }
 
@@ -58,19 +68,22 @@ impl Login {
         for security in self.attempts(headers) {
             // Each request is a new attempt by its sender, whose user may have been created since the last one.
             let logins = kr_client::login_history::LoginHistory::default();
-            match Client::connect(Options { security, logins, ..options.clone() }).await {
+            let cause = match Client::connect(Options { security, logins, ..options.clone() }).await {
                 Ok(_) => {
-                    *accepted() = offered.map(|header| (header.clone(), Instant::now()));
+                    session.accept(credentials);
                     return Ok(());
                 }
-                Err(cause) if !matches!(cause.class(), ErrorClass::Denied | ErrorClass::Caller) => {
-                    // One frozen broker hides that the others refused, so the next mechanism may still succeed.
-                    error = Code::UNAVAILABLE
-                        .because(format!("cannot check the credentials: {}", cause.with_causes()));
-                }
-                // A refusal does not replace an earlier failure, because that mechanism might have succeeded.
-                Err(_) if error.code == Code::UNAVAILABLE => {}
-                Err(_) => error = Code::UNAUTHORIZED.because("the cluster does not accept these credentials"),
+                Err(cause) => cause,
+            };
+
+            // A failure other than a refusal leaves open whether the credentials are valid, so a later refusal does
+            // not replace it. The next mechanism is still tried: one frozen broker can hide that the others refused.
+            let is_refusal = matches!(cause.class(), ErrorClass::Denied | ErrorClass::Caller);
+            if !is_refusal {
+                error = Code::UNAVAILABLE
+                    .because(format!("cannot check the credentials: {}", cause.with_causes()));
+            } else if error.code != Code::UNAVAILABLE {
+                error = Code::UNAUTHORIZED.because("the cluster does not accept these credentials");
             }
         }
         Err(error)

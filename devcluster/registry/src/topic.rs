@@ -130,22 +130,8 @@ impl Topic {
         prepare(client).await?;
 
         // A no-op record marks the end of the load. When it is acknowledged, all earlier writes are committed too.
-        let unwritable = || Problem::temporary(format!("{TOPIC} has no leader or too few in-sync replicas"));
-        let written =
-            timeout(READ_TIMEOUT, send(producer, &[Record::Noop])).await.map_err(|_| unwritable())?;
-        let noop_offset = written
-            .map_err(|failed| Problem::temporary(failed.error.with_causes()))?
-            .ok_or_else(unwritable)?;
-
-        let options = ConsumerOptions { max_wait: REQUEST_TIMEOUT, ..ConsumerOptions::default() };
-        let mut consumer = Consumer::new(client, options);
-        let topic_partition = TopicPartition::new(TOPIC, PARTITION);
-        consumer.add(vec![ReadPlan {
-            topic_partition,
-            start: StartAt::Earliest,
-            to_the_end: false,
-            stop: None,
-        }]);
+        let noop_offset = write_noop(producer).await?;
+        let mut consumer = consumer_from_start(client);
 
         let mut state = State::default();
         let mut next = Offset::ZERO;
@@ -157,8 +143,9 @@ impl Topic {
             }
             next = chunk.next;
         }
+
         replayed.send_modify(|replayed| {
-            // Clients may still know ids that the topic has lost.
+            // The highest id of an earlier load is kept, because clients may still know ids that the topic has lost.
             state.replay(Record::HighestId(replayed.state.as_ref().map_or(0, |old| old.highest_id())));
             let position = Position { load: replayed.position.load + 1, next: next.0 };
             *replayed = Replayed { state: Some(Arc::new(state)), position, problem: None };
@@ -263,6 +250,21 @@ async fn prepare(client: &Client) -> Result<(), Problem> {
     // A client may have created the topic with the default policy, under which retention would delete schemas.
     let change = (ConfigTarget::Topic(TOPIC.to_owned()), vec![ConfigEdit::set(CLEANUP_POLICY, COMPACT)]);
     Ok(only(client.alter_configs(&[change], false).await?)?)
+}
+
+/// Writes a record without an effect, and returns its offset.
+async fn write_noop(producer: &Producer) -> Result<Offset, Problem> {
+    let unwritable = || Problem::temporary(format!("{TOPIC} has no leader or too few in-sync replicas"));
+    let written = timeout(READ_TIMEOUT, send(producer, &[Record::Noop])).await.map_err(|_| unwritable())?;
+    written.map_err(|failed| Problem::temporary(failed.error.with_causes()))?.ok_or_else(unwritable)
+}
+
+fn consumer_from_start(client: &Client) -> Consumer {
+    let options = ConsumerOptions { max_wait: REQUEST_TIMEOUT, ..ConsumerOptions::default() };
+    let mut consumer = Consumer::new(client, options);
+    let topic_partition = TopicPartition::new(TOPIC, PARTITION);
+    consumer.add(vec![ReadPlan { topic_partition, start: StartAt::Earliest, to_the_end: false, stop: None }]);
+    consumer
 }
 
 /// Returns the result of a request for one item.
