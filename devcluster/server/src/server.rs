@@ -128,13 +128,13 @@ fn run<C: Core>(
         mailbox,
         flush: config.flush,
         log: config.log,
-        dirty: Vec::new(),
+        channels_to_write: Vec::new(),
         slow_links: SlowLinks::default(),
         ended: None,
     };
 
     let listeners = config.listeners;
-    // The loop is a task like those of the connections. After a wake-up, the connections run first, then the loop.
+    // The loop is spawned as a task like those of the connections, so that after a wake-up they run before it.
     let ended = runtime.block_on(async move {
         for (kind, socket) in listeners {
             let socket =
@@ -167,7 +167,7 @@ struct NodeLoop<C: Core> {
     cleaners: CleanerThreads<C::Status>,
     log: LogSink,
     /// Channels that have data to write at the end of this turn.
-    dirty: Vec<Rc<Channel>>,
+    channels_to_write: Vec<Rc<Channel>>,
     slow_links: SlowLinks,
     ended: Option<Exit>,
 }
@@ -242,7 +242,7 @@ impl<C: Core> NodeLoop<C> {
                 self.perform(output);
             }
         }
-        for channel in self.dirty.drain(..) {
+        for channel in self.channels_to_write.drain(..) {
             channel.write_turn(&self.hub);
         }
 
@@ -308,7 +308,7 @@ impl<C: Core> NodeLoop<C> {
                 if let Some(channel) = channel
                     && channel.send(frame, &self.hub)
                 {
-                    self.dirty.push(channel);
+                    self.channels_to_write.push(channel);
                 }
             }
             Output::Close { conn } => {
@@ -335,7 +335,7 @@ impl<C: Core> NodeLoop<C> {
                 if let Some(channel) = channel
                     && channel.send(frame.into_iter().map(Into::into), &self.hub)
                 {
-                    self.dirty.push(channel.clone());
+                    self.channels_to_write.push(channel.clone());
                 }
             }
             Output::LinkClose { link } => peers::close(&self.hub, link),

@@ -328,6 +328,26 @@ impl Channel {
         }
     }
 
+    /// Ends the TLS session of a client that has closed the connection, and reports if it refused the certificate.
+    fn handle_end_of_stream(&self, hub: &Hub) {
+        if self.has_refused_certificate() {
+            self.fail_login(SILENT_REFUSAL.to_owned(), hub);
+        }
+        self.close_tls();
+    }
+
+    /// Records the time of a read, and since when the current frame has been incomplete. The arguments are the received
+    /// bytes of an incomplete frame before and after the read.
+    fn record_read(&self, partial_before: Option<usize>, partial_after: Option<usize>, hub: &Hub) {
+        let now = hub.seconds.get();
+        self.last_traffic.set(now);
+        self.partial.set(partial_after.map(|bytes| match (partial_before, self.partial.get()) {
+            // The incomplete frame has grown, so it is still the same one.
+            (Some(earlier), Some((since, _))) if bytes > earlier => (since, bytes),
+            _ => (now, bytes),
+        }));
+    }
+
     /// Returns true if a client that has closed the connection read the certificate and did not go on. Some clients
     /// reject a certificate in this way. One that only lost interest, because another broker was faster, leaves the
     /// certificate unread, which resets the connection.
@@ -394,10 +414,11 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
 
         let may_read = channel.may_read(frames.partial(), hub);
         channel.held_back.set(!may_read);
-        // Reading is then held back by the memory that all connections share.
-        if !may_read && !channel.is_at_own_limit(hub) {
+        let lacks_shared_memory = !may_read && !channel.is_at_own_limit(hub);
+        if lacks_shared_memory {
             hub.wait_for_memory(channel);
         }
+
         let must_write = channel.has_output();
         tokio::select! {
             biased;
@@ -408,24 +429,16 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
             },
             count = poll_fn(|cx| read_some(cx, &mut read, &mut frames, channel, hub)), if may_read => {
                 match count {
-                    Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-                        channel.fail_login(error.to_string(), hub);
-                        let was_handshaking = channel.close_tls();
-                        if was_handshaking {
-                            // Closing with unread data would reset the connection before the client reads the alert.
-                            channel.free_session(hub);
-                            let _ = tokio::time::timeout(LINGER, discard(&read, hub)).await;
+                    Err(error) => {
+                        if error.kind() == io::ErrorKind::InvalidData {
+                            reject_invalid_data(channel, &read, &error, hub).await;
                         }
                         break End::Lost;
                     }
                     Ok(0) => {
-                        if channel.has_refused_certificate() {
-                            channel.fail_login(SILENT_REFUSAL.to_owned(), hub);
-                        }
-                        channel.close_tls();
+                        channel.handle_end_of_stream(hub);
                         break End::Lost;
                     }
-                    Err(_) => break End::Lost,
                     // There may be more data, but other connections get their turn first.
                     Ok(count) if count >= hub.scratch.borrow().len() => tokio::task::yield_now().await,
                     Ok(_) => {}
@@ -438,6 +451,17 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
     end
 }
 
+/// Reports data that violates TLS or a limit, and ends the TLS session.
+async fn reject_invalid_data(channel: &Channel, read: &OwnedReadHalf, error: &io::Error, hub: &Hub) {
+    channel.fail_login(error.to_string(), hub);
+    let was_handshaking = channel.close_tls();
+    if was_handshaking {
+        // Closing with unread data would reset the connection before the client reads the alert.
+        channel.free_session(hub);
+        let _ = tokio::time::timeout(LINGER, discard(read, hub)).await;
+    }
+}
+
 /// Reads once and queues the frames that are complete. Returns the number of bytes, or 0 at the end of the stream. Also
 /// records the time of the last traffic, and since when the current frame has been incomplete.
 fn read_some(
@@ -448,7 +472,8 @@ fn read_some(
     hub: &Hub,
 ) -> Poll<io::Result<usize>> {
     let partial_before = frames.partial();
-    let is_plain = channel.login.get().is_none() && matches!(*channel.transport.borrow(), Transport::Plain);
+    let is_logged_in = channel.login.get().is_none();
+    let is_plain = is_logged_in && matches!(*channel.transport.borrow(), Transport::Plain);
 
     // A large plain frame is read directly into its own buffer, which saves a copy. All else uses the shared one.
     let count = if let Some(mut room) = frames.room()
@@ -469,17 +494,9 @@ fn read_some(
         if is_open { buffer.filled().len() } else { 0 }
     };
 
-    if count == 0 {
-        return Poll::Ready(Ok(0));
+    if count > 0 {
+        channel.record_read(partial_before, frames.partial(), hub);
     }
-
-    let now = hub.seconds.get();
-    channel.last_traffic.set(now);
-    channel.partial.set(frames.partial().map(|bytes| match (partial_before, channel.partial.get()) {
-        // The incomplete frame has grown, so it is still the same one.
-        (Some(earlier), Some((since, _))) if bytes > earlier => (since, bytes),
-        _ => (now, bytes),
-    }));
     Poll::Ready(Ok(count))
 }
 
