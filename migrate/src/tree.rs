@@ -270,10 +270,7 @@ impl Tree {
         stat: Stat,
     ) -> Result<(), TreeError> {
         let (parent_path, name) = split(path)?;
-        // The parent is usually the node created last or one of its ancestors, which saves a search from the root.
-        while self.last_nodes.pop_if(|(length, _)| &self.last_path[..*length] != parent_path).is_some() {}
-        let cached_parent = self.last_nodes.last().map(|(_, index)| *index);
-        let parent = cached_parent.or_else(|| self.find(parent_path)).ok_or(TreeError::NoParent)?;
+        let parent = self.find_parent(parent_path).ok_or(TreeError::NoParent)?;
         if self.nodes[parent as usize].children.contains_key(name) {
             return Err(TreeError::Exists);
         }
@@ -299,9 +296,23 @@ impl Tree {
 
         self.nodes[parent as usize].children.insert(name.into(), index);
         self.bytes += size;
+
+        // `find_parent` starts from here for the next node.
         path.clone_into(&mut self.last_path);
         self.last_nodes.push((path.len(), index));
         Ok(())
+    }
+
+    /// Finds the parent of a new node. It is usually the node created last or one of its ancestors, which saves a search
+    /// from the root. The remembered nodes below the parent are forgotten.
+    fn find_parent(&mut self, parent_path: &str) -> Option<u32> {
+        while let Some(&(path_length, index)) = self.last_nodes.last() {
+            if &self.last_path[..path_length] == parent_path {
+                return Some(index);
+            }
+            self.last_nodes.pop();
+        }
+        self.find(parent_path)
     }
 
     /// Deletes a node, leaving the parent's stat as it is.

@@ -112,6 +112,29 @@ struct SimilarMessages {
     counts: BTreeMap<String, usize>,
 }
 
+impl SimilarMessages {
+    fn add(&mut self, time: &str, message: String) {
+        if self.first.as_ref().is_none_or(|(first, _)| time < first.as_str()) {
+            self.first = Some((time.to_owned(), message.clone()));
+        }
+        *self.counts.entry(message).or_default() += 1;
+    }
+
+    /// Returns the time of the first message, and one error for all of them.
+    fn into_error(self, has_failed: bool) -> Option<(String, LogError)> {
+        let Self { first, counts } = self;
+        let (time, message) = first?;
+        let holds = |condition| match condition {
+            Harmless::Always => true,
+            Harmless::IfStepSucceeds => !has_failed,
+            Harmless::IfPassing => !has_failed && counts.values().all(|count| *count <= MAX_PASSING),
+        };
+        let known = HARMLESS.iter().find(|(part, condition, _)| message.contains(part) && holds(*condition));
+        let harmless = known.map(|(_, _, explanation)| *explanation);
+        Some((time, LogError { harmless, message, count: counts.values().sum() }))
+    }
+}
+
 /// Reader of growing logs.
 #[derive(Debug, Default)]
 pub(crate) struct LogReader {
@@ -132,31 +155,17 @@ impl LogReader {
                     message = format!("{message}: {}", shortened(cause));
                 }
 
-                let group = groups.entry(without_numbers(&message)).or_default();
-                if group.first.as_ref().is_none_or(|(first, _)| time < first.as_str()) {
-                    group.first = Some((time.to_owned(), message.clone()));
-                }
-                *group.counts.entry(message).or_default() += 1;
+                groups.entry(without_numbers(&message)).or_default().add(time, message);
             }
         }
 
-        let classify = |SimilarMessages { first, counts }| {
-            let (time, message) = first?;
-            let holds = |condition| match condition {
-                Harmless::Always => true,
-                Harmless::IfStepSucceeds => !has_failed,
-                Harmless::IfPassing => !has_failed && counts.values().all(|count| *count <= MAX_PASSING),
-            };
-            let known =
-                HARMLESS.iter().find(|(part, condition, _)| message.contains(part) && holds(*condition));
-            let harmless = known.map(|(_, _, explanation)| *explanation);
-            Some((time, LogError { harmless, message, count: counts.values().sum() }))
-        };
-
-        let mut errors: Vec<(String, LogError)> = groups.into_values().filter_map(classify).collect();
+        let mut errors: Vec<(String, LogError)> =
+            groups.into_values().filter_map(|group| group.into_error(has_failed)).collect();
         errors.sort_by_key(|(time, error)| (error.rank(), time.clone()));
-        let dead = if has_failed { dead_threads(logs)? } else { Vec::new() };
-        Ok(dead.into_iter().chain(errors.into_iter().map(|(_, error)| error)).collect())
+
+        let mut all = if has_failed { dead_threads(logs)? } else { Vec::new() };
+        all.extend(errors.into_iter().map(|(_, error)| error));
+        Ok(all)
     }
 
     /// Returns the complete lines that were added to a file.

@@ -80,7 +80,7 @@ struct NodeConfigs<'a> {
     installed: Option<Properties>,
     running: Option<Properties>,
     node: Option<&'a KafkaNode>,
-    stored: DynamicConfig,
+    in_zookeeper: DynamicConfig,
     dynamic: Config,
 }
 
@@ -91,27 +91,28 @@ impl<'a> NodeConfigs<'a> {
         let node = facts.nodes.iter().find(|node| node.id.is_some_and(|own| own.0 == id));
         let release_line = node.and_then(KafkaNode::release_line).or(software.line);
         let is_before_kafka_3 = release_line.is_some_and(|(major, _)| major < 3);
-        let as_read = |file: &Properties| {
+        let with_current_keys = |file: &Properties| {
             if is_before_kafka_3 { kafka2::upgraded(file) } else { file.clone() }
         };
-        let own = |files: &[Properties]| -> Vec<Properties> {
-            files.iter().filter(|file| broker_id(file, model) == Some(id)).map(as_read).collect()
+        let files_of_node = |files: &[Properties]| -> Vec<Properties> {
+            files.iter().filter(|file| broker_id(file, model) == Some(id)).map(with_current_keys).collect()
         };
 
-        let mut phases = own(facts.properties);
-        // A broker turns the migration flag on and then moves to KRaft. A controller starts with the flag and then drops it.
-        phases.sort_by_key(|file| (file.is_kraft(), file.is_true(FLAG) == file.is_broker()));
-        // The input file of a controller is incomplete.
-        let sources: Vec<Properties> = own(facts.sources).into_iter().filter(Properties::is_broker).collect();
+        let mut phases = files_of_node(facts.properties);
+        phases.sort_by_key(phase_order);
+        // The input file of a controller is incomplete, so it is not compared.
+        let mut inputs = files_of_node(facts.sources);
+        inputs.retain(Properties::is_broker);
 
+        // The dynamic configs in ZooKeeper override those that the broker reports.
         let secrets = encoder_secrets(facts.properties, facts.settings.password_secret.as_ref());
-        let stored = model.map(|model| DynamicConfig::of(model, Some(id), &secrets)).unwrap_or_default();
+        let in_zookeeper =
+            model.map(|model| DynamicConfig::of(model, Some(id), &secrets)).unwrap_or_default();
         let reported = node.and_then(|node| node.running.as_ref());
-        let of_broker = reported.into_iter().flat_map(|running| running.dynamic.clone());
-        let dynamic =
-            of_broker.chain(stored.entries().map(|(key, value)| (key.to_owned(), value.to_owned())));
+        let mut dynamic: Config = reported.into_iter().flat_map(|running| running.dynamic.clone()).collect();
+        dynamic.extend(in_zookeeper.entries().map(|(key, value)| (key.to_owned(), value.to_owned())));
 
-        let mut running = reported.map(|running| as_read(&running.file));
+        let mut running = reported.map(|running| with_current_keys(&running.file));
         // On Kafka 3.9, compare with the protocol version that is in effect, which the broker's file may leave unset.
         let protocol = node.and_then(|node| node.settings.as_ref()?.get(PROTOCOL_VERSION));
         if let (Some(running), Some(protocol), Some((3, 9))) = (&mut running, protocol, release_line) {
@@ -120,15 +121,23 @@ impl<'a> NodeConfigs<'a> {
 
         Self {
             id,
-            first_phase: sources.len(),
-            files: [sources, phases].concat(),
-            installed: own(facts.installed).pop(),
-            dynamic: dynamic.collect(),
+            first_phase: inputs.len(),
+            files: [inputs, phases].concat(),
+            installed: files_of_node(facts.installed).pop(),
+            dynamic,
             running,
             node,
-            stored,
+            in_zookeeper,
         }
     }
+}
+
+/// Returns a key that sorts the files of a node by phase. A broker turns the migration flag on and then moves to KRaft.
+/// A controller starts with the flag and then drops it.
+fn phase_order(file: &Properties) -> (bool, bool) {
+    let has_flag = file.is_true(FLAG);
+    let comes_second = if file.is_broker() { has_flag } else { !has_flag };
+    (file.is_kraft(), comes_second)
 }
 
 impl Drift {
@@ -151,7 +160,8 @@ impl Drift {
                 let intended =
                     IntendedChanges { dynamic: &configs.dynamic, controllers: controllers.as_ref() };
                 drift.compare(&configs, &intended);
-                if configs.running.is_some() {
+                let has_reported_settings = configs.running.is_some();
+                if has_reported_settings {
                     drift.not_compared.extend(unverified_login(&configs.files[0]));
                 } else if configs.files[0].is_broker() {
                     drift.compare_with_zookeeper(facts, &configs);
@@ -174,42 +184,34 @@ impl Drift {
     /// Compares each file of a node with the running broker and the installed file, and each phase with the previous one.
     /// Each setting is reported once. Those that cannot be compared go to `not_compared`.
     fn compare(&mut self, configs: &NodeConfigs<'_>, intended: &IntendedChanges<'_>) {
-        let mut reported = BTreeSet::new();
+        let mut reported = ReportedKeys::default();
         let mut unknown = BTreeSet::new();
-        let mut report = |file: &Properties, comparison: Comparison, place: &str| -> Vec<Symptom> {
-            let new = comparison
-                .differences
-                .into_iter()
-                .filter(|difference| reported.insert(difference.key.clone()));
-            new.map(|difference| Symptom::of(&file.name, difference.describe(place))).collect()
-        };
 
         for file in &configs.files {
             if let Some(running) = &configs.running {
                 let mut comparison = compare([file, running], intended);
+                // A difference that the image of a container may have caused counts as unknown.
                 let of_image =
                     comparison.differences.extract_if(.., |found| may_be_from_image(file, &found.key));
                 unknown.extend(of_image.map(|difference| difference.key));
                 unknown.extend(comparison.unknown.drain(..));
-                self.from_cluster.extend(report(file, comparison, "on the running broker"));
+                self.from_cluster.extend(reported.add(file, comparison, "on the running broker"));
             }
             if let Some(installed) = &configs.installed {
-                self.from_cluster.extend(report(
-                    file,
-                    compare([file, installed], intended),
-                    "in the installed file",
-                ));
+                let comparison = compare([file, installed], intended);
+                self.from_cluster.extend(reported.add(file, comparison, "in the installed file"));
             }
         }
 
         for pair in configs.files[configs.first_phase..].windows(2) {
-            let comparison = compare([&pair[1], &pair[0]], intended);
-            self.between_phases.extend(report(&pair[1], comparison, &format!("in {}", pair[0].name)));
+            let [earlier, later] = [&pair[0], &pair[1]];
+            let comparison = compare([later, earlier], intended);
+            self.between_phases.extend(reported.add(later, comparison, &format!("in {}", earlier.name)));
         }
 
-        // With an installed file, these settings were compared with that instead.
-        unknown.retain(|key| configs.installed.is_none() && !reported.contains(key));
-        if !unknown.is_empty() {
+        unknown.retain(|key| !reported.0.contains(key));
+        // With an installed file, the unknown settings were compared with that instead.
+        if configs.installed.is_none() && !unknown.is_empty() {
             let evidence =
                 format!("hidden by the broker, or not known here: {}", Vec::from_iter(unknown).join(", "));
             self.not_compared.push(Symptom::of(&configs.files[0].name, evidence));
@@ -229,12 +231,25 @@ impl Drift {
         }
 
         let Some((tree, model)) = facts.zookeeper else { return };
-        let effective = EffectiveConfig::of(file, &configs.stored, NodeMode::ZooKeeper).running;
+        let effective = EffectiveConfig::of(file, &configs.in_zookeeper, NodeMode::ZooKeeper).running;
         let differences = differences_from_registration(&effective, id, tree, model);
         if !differences.is_empty() {
             self.from_cluster.push(Symptom::of(&file.name, some(differences)));
         }
         self.from_cluster.extend(acls_without_authorizer(file, model));
+    }
+}
+
+/// Settings of one node that already have a symptom.
+#[derive(Default)]
+struct ReportedKeys(BTreeSet<String>);
+
+impl ReportedKeys {
+    /// Returns a symptom for each difference that has none yet. `place` names what the file was compared with.
+    fn add(&mut self, file: &Properties, comparison: Comparison, place: &str) -> Vec<Symptom> {
+        let new =
+            comparison.differences.into_iter().filter(|difference| self.0.insert(difference.key.clone()));
+        new.map(|difference| Symptom::of(&file.name, difference.describe(place))).collect()
     }
 }
 

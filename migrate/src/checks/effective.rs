@@ -3,6 +3,7 @@
 //! [`crate::config::effective`] computes the settings. This file gives its results their numbers and severities.
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys};
 use kr_kafka::secret_keys::is_secret;
 
@@ -205,16 +206,10 @@ fn dynamic_listeners(facts: &Facts<'_>) -> Vec<Symptom> {
     for node in configured_nodes(facts) {
         let dynamic_keys: Vec<&str> =
             LISTENER_KEYS.into_iter().filter(|key| node.dynamic.own.contains_key(*key)).collect();
-        let is_unknown = |key: &&str| is_same(node.file.get(key), node.zookeeper.running.get(key)).is_none();
+        let cannot_compare =
+            |key: &&str| is_same(node.file.get(key), node.zookeeper.running.get(key)).is_none();
         let symptom =
             |what: &str| Symptom::of(&node.file.name, format!("the dynamic {} {what}", some(&dynamic_keys)));
-        // Find a listener of the running broker that has another address in the file.
-        let moved = node.zookeeper.running.bound_listeners().into_iter().find(|running| {
-            let is_moved =
-                |host, port| port != running.port || is_same(Some(host), Some(running.host)) == Some(false);
-            let of_file = node.file.bound_listeners();
-            of_file.iter().any(|own| own.is_named(running.name) && is_moved(own.host, own.port))
-        });
 
         if let Some(name) = unmapped_controller_listener(facts, &node) {
             let evidence = format!(
@@ -225,13 +220,13 @@ fn dynamic_listeners(facts: &Facts<'_>) -> Vec<Symptom> {
             found.push(Symptom::of(&node.file.name, evidence).with_fix(fix));
         } else if let Some(rejection) = node.rejection(|found| LISTENER_KEYS.contains(&found.key.as_str())) {
             found.push(rejection);
-        } else if let Some(listener) = moved {
+        } else if let Some(listener) = moved_listener(&node) {
             let what = format!(
                 "opens {} at {}:{}, but KRaft uses the address in the file",
                 listener.name, listener.host, listener.port
             );
             found.push(symptom(&what));
-        } else if dynamic_keys.iter().any(is_unknown) {
+        } else if dynamic_keys.iter().any(cannot_compare) {
             found.push(symptom("must equal the file, but a placeholder is not resolved").at(Error));
         } else if !dynamic_keys.is_empty() {
             let fix = "delete the dynamic config before you change the listeners in the file";
@@ -243,6 +238,17 @@ fn dynamic_listeners(facts: &Facts<'_>) -> Vec<Symptom> {
         }
     }
     found
+}
+
+/// Returns a listener of the running broker that is known to have another address in the file.
+fn moved_listener<'a>(node: &'a ConfiguredNode<'_>) -> Option<Listener<'a>> {
+    let of_file = node.file.bound_listeners();
+    node.zookeeper.running.bound_listeners().into_iter().find(|running| {
+        let mut namesakes = of_file.iter().filter(|listener| listener.is_named(running.name));
+        namesakes.any(|listener| {
+            listener.port != running.port || is_same(Some(listener.host), Some(running.host)) == Some(false)
+        })
+    })
 }
 
 /// Returns the controller listener if a dynamic protocol map, which replaces that of the file, does not have it.
@@ -344,26 +350,13 @@ fn ignored_settings(facts: &Facts<'_>) -> Vec<Symptom> {
 /// Reports hosts in `max.connections.per.ip.overrides` that do not resolve, in files and in dynamic configs.
 fn unresolved_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
     const KEY: &str = "max.connections.per.ip.overrides";
-    let files = facts
-        .properties
-        .iter()
-        .filter_map(|file| Some((file.name.clone(), file.get(KEY)?, Blocker, "the node does not start")));
-    let dynamic =
-        facts.zookeeper.iter().flat_map(|(_, model)| &model.configs.brokers).filter_map(|(name, config)| {
-            let consequence = "KRaft nodes log an error and apply none of these limits";
-            Some((
-                format!("/config/brokers/{name}"),
-                config.as_ref().ok()?.get(KEY)?.as_str(),
-                Error,
-                consequence,
-            ))
-        });
 
     let mut found = Vec::new();
-    for (subject, value, severity, consequence) in
-        files.chain(dynamic).filter(|(_, value, ..)| !has_placeholder(value))
-    {
-        for (host, _) in value.split(',').filter_map(|entry| entry.trim().rsplit_once(':')) {
+    let mut check = |subject: &str, overrides: &str, severity: Severity, consequence: &str| {
+        if has_placeholder(overrides) {
+            return;
+        }
+        for (host, _) in overrides.split(',').filter_map(|entry| entry.trim().rsplit_once(':')) {
             let (evidence, severity) = match (facts.look_up)(host.trim()) {
                 Lookup::Found => continue,
                 Lookup::NotFound => (format!("{host} does not resolve: {consequence}"), severity),
@@ -371,7 +364,21 @@ fn unresolved_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
                     (format!("{host} cannot be looked up here: no name server answers"), Warning)
                 }
             };
-            found.push(Symptom::of(&subject, format!("{KEY}: {evidence}")).at(severity));
+            found.push(Symptom::of(subject, format!("{KEY}: {evidence}")).at(severity));
+        }
+    };
+
+    for file in facts.properties {
+        if let Some(overrides) = file.get(KEY) {
+            check(&file.name, overrides, Blocker, "the node does not start");
+        }
+    }
+    for (name, config) in facts.zookeeper.iter().flat_map(|(_, model)| &model.configs.brokers) {
+        if let Ok(config) = config
+            && let Some(overrides) = config.get(KEY)
+        {
+            let consequence = "KRaft nodes log an error and apply none of these limits";
+            check(&format!("/config/brokers/{name}"), overrides, Error, consequence);
         }
     }
     found

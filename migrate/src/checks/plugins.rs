@@ -99,7 +99,7 @@ fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
     // The files and znodes that name each class, by class and setting.
     let mut sources: BTreeMap<(String, String), BTreeSet<String>> = BTreeMap::new();
     let mut add = |source: &str, key: &str, value: &str| {
-        // B32 lists the placeholders, but an unknown authorizer must not pass as a warning.
+        // Placeholders are left to check B32, except in the authorizer: an unknown one must not pass as a warning.
         let is_unknown = |class: &String| {
             !KNOWN.contains(&class.as_str()) && (key == AUTHORIZER || !has_placeholder(class))
         };
@@ -110,7 +110,7 @@ fn unknown_classes(facts: &Facts<'_>) -> Vec<Symptom> {
 
     for node in facts.properties {
         for (key, _) in node.entries().filter(|(key, _)| !CHECKED_ELSEWHERE.contains(key)) {
-            // A generated controller repeats the classes of its broker.
+            // A generated controller repeats the classes of its broker, so only its other values count.
             if node.is_broker() || facts.broker_files().all(|broker| broker.get(key) != node.get(key)) {
                 add(&node.name, key, node.get(key).unwrap_or_default());
             }

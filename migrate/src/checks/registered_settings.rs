@@ -19,8 +19,9 @@ pub(super) fn differences_from_registration(
     let Some(Ok(registration)) = model.brokers.get(&id.to_string()) else { return Vec::new() };
     let data = tree.get(&format!("/brokers/ids/{id}")).and_then(|znode| znode.data.as_deref());
     let json: Value = data.and_then(|data| serde_json::from_slice(data).ok()).unwrap_or_default();
-    // An image can compute settings when its container starts.
-    let is_known = |key| !node.is_unresolved(key) && (node.variables().is_none() || node.get(key).is_some());
+    // An image can compute settings when its container starts, so one that is not set there is unknown.
+    let is_in_container = node.variables().is_some();
+    let is_known = |key| !node.is_unresolved(key) && (!is_in_container || node.get(key).is_some());
 
     let mut found = Vec::new();
     let racks = [node.get("broker.rack"), registration.rack.as_deref()];
@@ -29,6 +30,7 @@ pub(super) fn differences_from_registration(
         found.push(format!("has the rack {configured}, but the broker has registered {registered}"));
     }
 
+    // Without advertised.listeners, a broker advertises its listeners.
     let are_listeners_known = is_known("advertised.listeners")
         && (node.get("advertised.listeners").is_some() || is_known("listeners"));
     if !are_listeners_known {

@@ -98,7 +98,7 @@ fn refusals(
     rule: RefusalRule<'_>,
 ) -> Vec<Symptom> {
     let mut found = Vec::new();
-    let mut unknown: BTreeMap<&str, (String, bool)> = BTreeMap::new();
+    let mut unknown: BTreeMap<&str, UnknownPrincipal> = BTreeMap::new();
     for server in servers {
         let mut refused: BTreeMap<Refusal, BTreeSet<String>> = BTreeMap::new();
         let mut unmapped = BTreeSet::new();
@@ -108,13 +108,17 @@ fn refusals(
                 if has_authorizer(server) { rule(client.node, principal.name(), server) } else { None };
             match (principal, refusal) {
                 // Authentication fails, with or without an authorizer.
-                (Principal::Unmapped(subject), _) => _ = unmapped.insert(subject),
+                (Principal::Unmapped(subject), _) => {
+                    unmapped.insert(subject);
+                }
                 (Principal::Unknown(why), Some(refusal)) => {
-                    let (_, is_certain) = unknown.entry(&client.node.name).or_insert((why, false));
-                    *is_certain |= refusal.is_certain;
+                    let entry = unknown
+                        .entry(&client.node.name)
+                        .or_insert(UnknownPrincipal { why, is_refused: false });
+                    entry.is_refused |= refusal.is_certain;
                 }
                 (Principal::Known(name), Some(refusal)) => {
-                    _ = refused.entry(refusal).or_default().insert(name)
+                    refused.entry(refusal).or_default().insert(name);
                 }
                 (_, None) => {}
             }
@@ -130,13 +134,29 @@ fn refusals(
         }
     }
 
+    found.extend(unknown_principals(unknown, acls));
+    found
+}
+
+/// Principal of a client that the files do not show.
+struct UnknownPrincipal {
+    /// Reason why it is unknown.
+    why: String,
+    /// True if some server refuses the client for certain.
+    is_refused: bool,
+}
+
+/// Reports each node whose principal is unknown, and names the principals that the ACLs allow.
+fn unknown_principals(by_node: BTreeMap<&str, UnknownPrincipal>, acls: Option<&ClusterAcls>) -> Vec<Symptom> {
     let candidates = acls.map(ClusterAcls::allowed_principals).filter(|names| !names.is_empty());
     let hint =
         candidates.map(|names| format!(". ACLs allow ClusterAction for {}", some(names))).unwrap_or_default();
-    found.extend(unknown.into_iter().map(|(node, (why, is_certain))| {
+
+    let mut found = Vec::new();
+    for (node, UnknownPrincipal { why, is_refused }) in by_node {
         let symptom = Symptom::of(node, format!("its principal is unknown: {why}{hint}")).with_fix(DECLARE);
-        if is_certain { symptom } else { symptom.at(Error) }
-    }));
+        found.push(if is_refused { symptom } else { symptom.at(Error) });
+    }
     found
 }
 
@@ -154,26 +174,28 @@ fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
     let clients: Vec<NodeClient<'_>> =
         nodes.iter().map(|node| NodeClient::new(node, NodeListener::Controller)).collect();
     let servers: Vec<&Properties> = nodes.iter().copied().filter(|node| node.is_controller()).collect();
-    let controllers_have_acls = facts.zookeeper.is_some_and(|(_, model)| is_copied(model))
-        || migrating_controllers(facts).next().is_none();
+    let is_migrating = migrating_controllers(facts).next().is_some();
+    let controllers_have_acls = facts.zookeeper.is_some_and(|(_, model)| is_copied(model)) || !is_migrating;
 
     refusals(&clients, &servers, acls.as_ref(), &|client, principal, server| {
         let is_super = may_be_super_user(server, principal);
         if is_super == Some(true) {
             return None;
         }
-        // A denial becomes unknown (`None`) if the client may be a super user.
+        // Rights are `None` if they are unknown. A denial becomes unknown if the client may be a super user.
         let or_super = |is_allowed: Option<bool>| match (is_allowed, is_super) {
             (Some(false), None) => None,
             _ => is_allowed,
         };
 
-        // A single voter needs no votes.
-        if client.is_controller() && server.list("controller.quorum.voters").len() != 1 {
+        // Until a leader is elected, only super users are allowed. A single voter needs no votes.
+        let needs_votes = client.is_controller() && server.list("controller.quorum.voters").len() != 1;
+        if needs_votes {
             let why = "not in super.users, so the controllers reject each other's votes and elect no leader";
             return Refusal::unless(is_super, why, PLACEHOLDER);
         }
 
+        // Until the ACLs are copied, only allow.everyone.if.no.acl.found admits others.
         let why = "not in super.users, so the node cannot register before the ACLs are copied";
         if !controllers_have_acls
             && let Some(refusal) = Refusal::unless(or_super(allows_everyone(server)), why, PLACEHOLDER)

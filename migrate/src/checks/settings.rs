@@ -224,25 +224,16 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
         let mut unchecked = Vec::new();
         for key in names {
             let value = node.written(key).unwrap_or_default();
-            // Plugins may resolve placeholders on their own.
-            let provider = if keys::is_known(key) { missing_provider(node, value) } else { None };
-            let Some(provider) = provider else {
-                if node.is_unresolved(key) {
-                    unchecked.push(key);
-                }
-                continue;
-            };
-
-            // The node fails if the literal text is not a valid value, or is used to open a TLS store.
-            let name = keys::base_name(key);
-            let is_invalid = keys::find(name).is_some_and(|found| found.check(value).is_err());
-            let is_fatal = is_invalid || name.starts_with("ssl.key") || name.starts_with("ssl.trust");
-            let evidence = format!("{key} is used literally: the node has no config provider {provider}");
-            found.push(
-                Symptom::of(&node.name, evidence)
-                    .at(if is_fatal { Blocker } else { Severity::Error })
-                    .with_fix(FIX),
-            );
+            // Plugins may resolve placeholders on their own, so only Kafka's settings need a provider.
+            if keys::is_known(key)
+                && let Some(provider) = missing_provider(node, value)
+            {
+                let evidence = format!("{key} is used literally: the node has no config provider {provider}");
+                let severity = if is_fatal_literal(key, value) { Blocker } else { Severity::Error };
+                found.push(Symptom::of(&node.name, evidence).at(severity).with_fix(FIX));
+            } else if node.is_unresolved(key) {
+                unchecked.push(key);
+            }
         }
 
         if !unchecked.is_empty() {
@@ -251,6 +242,13 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
         }
     }
     found
+}
+
+/// Returns true if a node fails with the literal text of a placeholder: it is not a valid value, or opens a TLS store.
+fn is_fatal_literal(key: &str, value: &str) -> bool {
+    let name = keys::base_name(key);
+    let is_invalid = keys::find(name).is_some_and(|found| found.check(value).is_err());
+    is_invalid || name.starts_with("ssl.key") || name.starts_with("ssl.trust")
 }
 
 /// Returns the setting of which a key is probably a misspelling.

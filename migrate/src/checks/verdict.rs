@@ -55,6 +55,33 @@ pub struct Verdict {
     pub has_all_phases: bool,
 }
 
+/// Identity of a finding that is the same in all phases.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Problem {
+    check: &'static str,
+    severity: Severity,
+    subject: ProblemSubject,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum ProblemSubject {
+    /// A file, which has another name in each phase.
+    Node { id: Option<i32>, evidence: String },
+    /// Anything else, such as a setting. Its evidence lists the files of the phase, so that is not compared.
+    Other(String),
+}
+
+impl Problem {
+    fn of(finding: &Finding, files: &[PhaseFile]) -> Self {
+        let Symptom { subject, evidence, .. } = &finding.symptom;
+        let subject = match files.iter().find(|file| file.properties.name == *subject) {
+            Some(file) => ProblemSubject::Node { id: file.properties.node_id(), evidence: evidence.clone() },
+            None => ProblemSubject::Other(subject.clone()),
+        };
+        Self { check: finding.check.id, severity: finding.severity(), subject }
+    }
+}
+
 impl Verdict {
     /// Runs all checks and applies the waivers.
     pub fn of(facts: &Facts<'_>) -> Self {
@@ -83,6 +110,7 @@ impl Verdict {
     /// Runs checks on the files of all phases, in place of the files in the facts. A problem that a node has in
     /// several phases is reported for the first.
     pub fn of_phases(facts: &Facts<'_>, files: &[PhaseFile], checks: &[&'static Check]) -> Self {
+        // Runs the selected checks on the files of some stages.
         let judge = |stages: &[Stage], is_wanted: fn(&Check) -> bool| {
             let facts = Facts { properties: &of_stages(files, stages), ..*facts };
             Self::of_checks(&facts, checks.iter().copied().filter(|check| is_wanted(check)))
@@ -97,23 +125,12 @@ impl Verdict {
         let mut verdict = judge(&[Stage::Controllers, Stage::Migrate], |check| !compares_phases(check));
         verdict.add(judge(&Stage::ALL, compares_phases).findings.into_iter());
 
-        // Identifies a problem across phases: by node and evidence if its subject is a file. Evidence about a setting
-        // lists the files of the phase, so only its subject is compared.
-        let identity = |finding: &Finding| {
-            let Symptom { subject, evidence, .. } = &finding.symptom;
-            let file = files.iter().find(|file| file.properties.name == *subject);
-            let (node_id, evidence, setting) = match file {
-                Some(file) => (file.properties.node_id(), Some(evidence.clone()), None),
-                None => (None, None, Some(subject.clone())),
-            };
-            (finding.check.id, finding.severity(), node_id, evidence, setting)
-        };
-
         let later_phases = LATER_STAGES
             .into_iter()
             .map(|stages| judge(stages, |check| needs_files(check) && !compares_phases(check)));
         let rollback = judge(&[Stage::Rollback], |check| check.id == STARTS);
         for phase in later_phases.chain([rollback]) {
+            let identity = |finding: &Finding| Problem::of(finding, files);
             let known: BTreeSet<_> = verdict.findings.iter().map(identity).collect();
             verdict.add(phase.findings.into_iter().filter(|finding| !known.contains(&identity(finding))));
         }

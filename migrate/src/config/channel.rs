@@ -60,35 +60,50 @@ impl Channel {
         map_protocol(draft, &self.name, self.protocol, why);
 
         let node = draft.properties.clone();
-        let from = listener_prefix(node.inter_broker_listener());
-        let to = listener_prefix(&self.name);
+        let inter_broker_prefix = listener_prefix(node.inter_broker_listener());
+        let controller_prefix = listener_prefix(&self.name);
 
         // Copy the TLS and SASL settings of the inter-broker listener, except for stores that the new listener has.
-        let mechanism_prefix = self.mechanism.as_ref().map(|name| format!("{}.", name.to_lowercase()));
-        let is_wanted = |name: &str| match (name, &mechanism_prefix) {
+        let mut settings = with_prefix(&node, &inter_broker_prefix);
+        settings.retain(|name, _| self.needs_copy_of(name) && !has_store(&node, &controller_prefix, name));
+        settings
+            .iter()
+            .for_each(|(name, value)| draft.add(&format!("{controller_prefix}{name}"), value, SAME_WAY));
+
+        if let Some(mechanism) = &self.mechanism {
+            self.add_login(draft, &node, mechanism, peers);
+        }
+    }
+
+    /// Returns true if the listener needs a setting of the inter-broker listener, named without its prefix.
+    fn needs_copy_of(&self, name: &str) -> bool {
+        match (name, &self.mechanism) {
             ("sasl.enabled.mechanisms", _) => false,
             ("principal.builder.class", _) => true,
             _ if name.starts_with("ssl.") => self.protocol.ends_with("SSL"),
-            (_, Some(prefix)) => name.starts_with("sasl.") || name.starts_with(prefix),
+            (_, Some(mechanism)) => {
+                name.starts_with("sasl.") || name.starts_with(&format!("{}.", mechanism.to_lowercase()))
+            }
             (_, None) => false,
-        };
-        let mut settings = with_prefix(&node, &from);
-        settings.retain(|name, _| is_wanted(name) && !has_store(&node, &to, name));
-        settings.iter().for_each(|(name, value)| draft.add(&format!("{to}{name}"), value, SAME_WAY));
+        }
+    }
 
-        let Some(mechanism) = &self.mechanism else { return };
+    /// Enables the SASL mechanism, and adds a login or asks the operator for one. `node` has the settings before those of
+    /// the inter-broker listener were copied.
+    fn add_login(&self, draft: &mut Draft, node: &Properties, mechanism: &str, peers: &[&Properties]) {
         let replaces_scram = mechanism == "PLAIN" && node.inter_broker_mechanism().starts_with("SCRAM-");
         let why = if replaces_scram { NO_SCRAM } else { SAME_WAY };
         draft.add(MECHANISM, mechanism, why);
-        draft.add(&format!("{to}sasl.enabled.mechanisms"), mechanism, why);
+        draft.add(&format!("{}sasl.enabled.mechanisms", listener_prefix(&self.name)), mechanism, why);
 
         let key = login_key(&self.name, mechanism);
         let has_own_login = node.get(&key).is_some();
         if has_own_login {
             return;
         }
+
         let has_copied_login = draft.get(&key).is_some();
-        if replaces_scram && let Some(login) = Login::of(&node) {
+        if replaces_scram && let Some(login) = Login::of(node) {
             login.write_plain(draft, &key, peers);
         } else if replaces_scram || !has_copied_login {
             draft.require(
@@ -130,7 +145,7 @@ pub(super) fn add_inter_broker_settings(draft: &mut Draft, broker: &Properties, 
 
     let prefix = listener_prefix(listener);
     let mechanism_prefix = format!("{}.", broker.inter_broker_mechanism().to_lowercase());
-    let is_wanted = |name: &str| {
+    let fits_protocol = |name: &str| {
         if name.starts_with("ssl.") {
             protocol.ends_with("SSL")
         } else {
@@ -146,23 +161,29 @@ pub(super) fn add_inter_broker_settings(draft: &mut Draft, broker: &Properties, 
         STORES.iter().any(|store| name.starts_with(store)) || name.starts_with(&mechanism_prefix)
     });
 
-    // The broker's general security settings, overridden by those of its inter-broker listener.
-    let mut of_broker = with_prefix(broker, "");
-    of_broker.retain(|name, _| {
-        is_listener_setting(name) || keys::find(name).is_some() && name.starts_with("sasl.")
-    });
-    of_broker.retain(|name, _| !name.starts_with("sasl.mechanism."));
-    of_broker.extend(with_prefix(broker, &prefix));
-
     // The first source of a setting wins, and a store is never mixed from two sources.
-    for mut settings in [of_controller, of_broker] {
+    for mut settings in [of_controller, security_settings(broker, &prefix)] {
         let current = &draft.properties;
         let is_set = |name: &str| {
             has_store(current, "", name) || has_store(current, &prefix, name) || current.get(name).is_some()
         };
-        settings.retain(|name, _| is_wanted(name) && (!is_set(name) || *name == "sasl.enabled.mechanisms"));
+        // The listener gets its enabled mechanisms even if the node has general ones.
+        settings
+            .retain(|name, _| fits_protocol(name) && (!is_set(name) || *name == "sasl.enabled.mechanisms"));
         settings.iter().for_each(|(name, value)| draft.add(&format!("{prefix}{name}"), value, WHY));
     }
+}
+
+/// Returns the general security settings of a broker, overridden by those of the listener with this prefix.
+fn security_settings<'a>(broker: &'a Properties, prefix: &str) -> BTreeMap<&'a str, &'a str> {
+    let mut settings = with_prefix(broker, "");
+    settings.retain(|name, _| {
+        let is_sasl_setting = name.starts_with("sasl.") && keys::find(name).is_some();
+        let selects_mechanism = name.starts_with("sasl.mechanism.");
+        (is_listener_setting(name) || is_sasl_setting) && !selects_mechanism
+    });
+    settings.extend(with_prefix(broker, prefix));
+    settings
 }
 
 /// Returns the written settings with a prefix, by the rest of their keys.

@@ -70,12 +70,44 @@ pub(crate) struct Comparison {
 
 /// Compares two configurations of a node. Settings whose equality cannot be decided are listed as unknown.
 pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) -> Comparison {
-    // An original is the file of a broker before the migration.
-    let original_index = pair.iter().position(|node| is_original(node));
-    let has_one_original = original_index.is_some() && !pair.into_iter().all(is_original);
     let has_left_zookeeper = pair.iter().any(|node| node.is_kraft() && !node.is_true(FLAG));
     let nodes = pair.map(|node| if has_left_zookeeper { without_zookeeper(node) } else { node.clone() });
+    // Set if exactly one of the two is from before the migration.
+    let original_and_later = match pair.map(is_original) {
+        [true, false] => Some((&nodes[0], &nodes[1])),
+        [false, true] => Some((&nodes[1], &nodes[0])),
+        _ => None,
+    };
 
+    let mut comparison = Comparison::default();
+    for key in keys_to_compare(pair, &nodes) {
+        let values = values_to_compare(&nodes, key);
+        let is_hidden = values.iter().flatten().any(|value| value == HIDDEN);
+        let written = nodes.each_ref().map(|node| node.written(key));
+        let is_written_alike = written[0].is_some() && written[0] == written[1];
+        if !is_hidden && (values[0] == values[1] || is_written_alike) {
+            continue;
+        }
+        // Without the setting, a broker uses the version of its release, so that is no difference.
+        if key == PROTOCOL_VERSION && values.contains(&None) {
+            continue;
+        }
+
+        let is_intended = match original_and_later {
+            Some((original, later)) if key == SUPER_USERS => adds_only_controllers(original, later, intended),
+            _ => is_same_or_dynamic(key, &values, intended.dynamic),
+        };
+        match is_intended {
+            Some(true) => {}
+            Some(false) => comparison.differences.push(Difference { key: key.to_owned(), values }),
+            None => comparison.unknown.push(key.to_owned()),
+        }
+    }
+    comparison
+}
+
+/// Returns the keys of both `nodes` that the migration must not change. `pair` are their complete configurations.
+fn keys_to_compare<'a>(pair: [&Properties; 2], nodes: &'a [Properties; 2]) -> BTreeSet<&'a str> {
     let mut names: BTreeSet<&str> =
         nodes.iter().flat_map(Properties::entries).map(|(key, _)| canonical_key(key)).collect();
     // metadata.log.dir defaults to the first log directory, so it can differ although neither file sets it.
@@ -83,43 +115,26 @@ pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) ->
     if has_same_directories {
         names.insert("metadata.log.dir");
     }
+
     names.retain(|key| !IGNORED.contains(key) && !ADDRESS_KEYS.contains(key));
-    if original_index.is_some() {
+    if pair.into_iter().any(is_original) {
         names.retain(|key| !is_only_for_kraft(key, pair));
     }
+    names
+}
 
-    let mut comparison = Comparison::default();
-    for key in names {
-        let mut values = nodes.each_ref().map(|node| canonical_value(node, key));
-        let is_hidden = values.iter().flatten().any(|value| value == HIDDEN);
-        let written = nodes.each_ref().map(|node| node.written(key));
-        // A broker hides only values that are in its file, so the default is not an equivalent.
-        if is_hidden
-            && key == ALLOW_EVERYONE
-            && let Some(unset) = written.iter().position(Option::is_none)
-        {
-            values[unset] = None;
-        }
-
-        let is_written_alike = written[0].is_some() && written[0] == written[1];
-        let is_same = match (key, original_index) {
-            _ if !is_hidden && (values[0] == values[1] || is_written_alike) => Some(true),
-            // Without the setting, a broker uses the version of its release.
-            (PROTOCOL_VERSION, _) if values.contains(&None) => Some(true),
-            (SUPER_USERS, Some(original)) if has_one_original => {
-                let later = 1 - original;
-                adds_only_controllers(&nodes[original], &nodes[later], intended)
-            }
-            _ => is_same_or_dynamic(key, &values, intended.dynamic),
-        };
-
-        match is_same {
-            Some(true) => {}
-            Some(false) => comparison.differences.push(Difference { key: key.to_owned(), values }),
-            None => comparison.unknown.push(key.to_owned()),
-        }
+/// Returns the value of a setting on both nodes, in its canonical spelling.
+fn values_to_compare(nodes: &[Properties; 2], key: &str) -> [Option<String>; 2] {
+    let mut values = nodes.each_ref().map(|node| canonical_value(node, key));
+    let is_hidden = values.iter().flatten().any(|value| value == HIDDEN);
+    // A broker hides only values that are in its file, so the default is not an equivalent.
+    if is_hidden
+        && key == ALLOW_EVERYONE
+        && let Some(unset) = nodes.iter().position(|node| node.written(key).is_none())
+    {
+        values[unset] = None;
     }
-    comparison
+    values
 }
 
 /// Returns true for the settings of a broker before the migration.

@@ -69,14 +69,41 @@ impl<'a> KerberosName<'a> {
             return Err(invalid());
         }
 
-        let part = |name| found.name(name).map(|part| part.as_str());
+        let group = |name| found.name(name).map(|group| group.as_str());
         let component_count = 1 + usize::from(self.instance.is_some());
         if found["parts"].parse() != Ok(component_count) {
             return Ok(None);
         }
 
-        // In the format, $0 is the realm, and $1 and $2 are the components of the principal.
-        let mut pieces = found["format"].split('$');
+        let mut user = self.expand(&found["format"], invalid)?;
+        if let Some(filter) = group("filter")
+            && !compile(&format!("^(?:{filter})$"))?.is_match(&user)
+        {
+            return Ok(None);
+        }
+
+        if let Some((from, to)) = group("from").zip(group("to")) {
+            if to.contains('\\') {
+                return Err(invalid());
+            }
+            // In Java, letters after the number of a group are text, so $1 becomes ${1}.
+            let to = compile(r"\$(\d)")?.replace_all(to, "$${$1}");
+            // A limit of 0 replaces all matches.
+            let limit = if group("all").is_some() { 0 } else { 1 };
+            user = compile(from)?.replacen(&user, limit, to.as_ref()).into_owned();
+        }
+
+        Ok(Some(match group("case") {
+            Some("L") => user.to_lowercase(),
+            Some(_) => user.to_uppercase(),
+            None => user,
+        }))
+    }
+
+    /// Fills in the format of a rule, in which `$0` is the realm, and `$1` and `$2` are the components of the principal.
+    /// `invalid` returns the error for any other number.
+    fn expand(self, format: &str, invalid: impl Fn() -> String) -> Result<String, String> {
+        let mut pieces = format.split('$');
         let mut user = pieces.next().unwrap_or_default().to_owned();
         for piece in pieces {
             let text = piece.trim_start_matches(|c: char| c.is_ascii_digit());
@@ -84,34 +111,12 @@ impl<'a> KerberosName<'a> {
             let value = match component_number {
                 "0" => self.realm.ok_or("the principal has no realm")?,
                 "1" => self.primary,
-                "2" => self.instance.ok_or_else(invalid)?,
+                "2" => self.instance.ok_or_else(&invalid)?,
                 _ => return Err(invalid()),
             };
             user.extend([known(value)?, text]);
         }
-
-        if let Some(filter) = part("filter")
-            && !compile(&format!("^(?:{filter})$"))?.is_match(&user)
-        {
-            return Ok(None);
-        }
-
-        if let Some((from, to)) = part("from").zip(part("to")) {
-            if to.contains('\\') {
-                return Err(invalid());
-            }
-            // In Java, letters after the number of a group are text, so $1 becomes ${1}.
-            let to = compile(r"\$(\d)")?.replace_all(to, "$${$1}");
-            // A limit of 0 replaces all matches.
-            let limit = if part("all").is_some() { 0 } else { 1 };
-            user = compile(from)?.replacen(&user, limit, to.as_ref()).into_owned();
-        }
-
-        Ok(Some(match part("case") {
-            Some("L") => user.to_lowercase(),
-            Some(_) => user.to_uppercase(),
-            None => user,
-        }))
+        Ok(user)
     }
 }
 

@@ -262,66 +262,54 @@ struct Cluster {
 /// # Errors
 /// The input does not allow a migration: see [`ConfigError`].
 pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> Result<Files, ConfigError> {
-    // Complete each broker's file with its dynamic configs and logins.
     let secrets = encoder_secrets(given, options.password_secret.as_ref());
-    let dynamic = |id| options.model.map(|model| DynamicConfig::of(model, id, &secrets)).unwrap_or_default();
-    let brokers = brokers(given, options)?;
-    let complete =
-        |(id, broker): (&i32, &&Properties)| completed(broker, *id, &dynamic(Some(*id)), &options.jaas);
-    let drafts: Vec<Draft> = brokers.iter().map(complete).collect();
-    let nodes: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
-    require_resolved(&nodes)?;
+    let dynamic_config =
+        |id| options.model.map(|model| DynamicConfig::of(model, id, &secrets)).unwrap_or_default();
+    let broker_files = brokers(given, options)?;
+    let controller_files: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
 
-    // Choose the quorum: the given voters, else the bootstrap servers of a planned controller, else a proposal.
-    let planned: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
-    let version = version(&nodes, &options.version)?;
-    let taken_ids = taken(&brokers, options.model);
-    let mut voters = given_voters(options, &planned);
-    let bootstrap = planned.iter().find_map(|node| node.get("controller.quorum.bootstrap.servers"));
-    let bootstrap = if voters.is_empty() { bootstrap.map(str::to_owned) } else { None };
-    let is_proposed = voters.is_empty() && bootstrap.is_none();
-    let mut has_invented_hosts = false;
-    if is_proposed {
-        quorum::Proposal { voters, has_invented_hosts } = quorum::propose(&nodes, options.model, &taken_ids);
+    // Complete each broker's file with its dynamic configs and logins.
+    let mut broker_drafts = Vec::new();
+    for (id, file) in &broker_files {
+        broker_drafts.push(completed(file, *id, &dynamic_config(Some(*id)), &options.jaas));
     }
+    let completed_brokers: Vec<&Properties> = broker_drafts.iter().map(|draft| &draft.properties).collect();
+    require_resolved(&completed_brokers)?;
 
-    let ids = voters.iter().map(|voter| voter.id).chain(planned.iter().filter_map(|node| node.node_id()));
-    if let Some(id) = ids.into_iter().find(|id| taken_ids.contains(id)) {
-        return Err(ConfigError::TakenId(id));
-    }
-
-    let channel = Channel::of(&nodes, &planned);
+    // Decide what all files share.
+    let version = version(&completed_brokers, &options.version)?;
+    let taken_ids = taken(&broker_files, options.model);
+    let Quorum { voters, bootstrap, is_proposed, has_invented_hosts } =
+        choose_quorum(options, &completed_brokers, &controller_files, &taken_ids)?;
+    let channel = Channel::of(&completed_brokers, &controller_files);
     let cluster = Cluster { voters, bootstrap, channel, version, directory: options.directory.clone() };
 
     // Draft the controllers, then the brokers in migration mode. Their rights depend on both.
-    let originals: Vec<&Properties> = brokers.values().copied().collect();
-    let peers = [nodes, planned.clone()].concat();
-    let mut controllers = controllers(&originals, &drafts, &planned, &cluster, options.model);
-    let mut controller_drafts: Vec<&mut Draft> = controllers.iter_mut().map(|(_, _, draft)| draft).collect();
-    for draft in &mut controller_drafts {
+    let originals: Vec<&Properties> = broker_files.values().copied().collect();
+    let peers = [completed_brokers, controller_files.clone()].concat();
+    let mut controllers = controllers(&originals, &broker_drafts, &controller_files, &cluster, options.model);
+    for ControllerDraft { draft, .. } in &mut controllers {
         cluster.channel.add_to(draft, &peers);
-        from_dynamic::copy(draft, &dynamic(None));
+        from_dynamic::copy(draft, &dynamic_config(None));
         image_stores::expand(draft, &cluster.channel.name);
     }
-
-    let migrating =
-        brokers.keys().zip(&drafts).map(|(id, draft)| broker::migrating(draft.clone(), *id, &cluster));
-    let mut migrating: Vec<Draft> = migrating.collect();
-    if given.iter().any(confluent::is_server) {
-        let all_drafts = controller_drafts.iter_mut().map(|draft| &mut **draft).chain(&mut migrating);
-        all_drafts.for_each(confluent::enable_migration);
+    let mut migrating_brokers = Vec::new();
+    for (id, draft) in broker_files.keys().zip(&broker_drafts) {
+        migrating_brokers.push(broker::migrating(draft.clone(), *id, &cluster));
     }
-    rights::grant(&mut controller_drafts, &mut migrating, options.model);
+
+    let mut controller_drafts: Vec<&mut Draft> =
+        controllers.iter_mut().map(|controller| &mut controller.draft).collect();
+    if given.iter().any(confluent::is_server) {
+        controller_drafts.iter_mut().for_each(|draft| confluent::enable_migration(draft));
+        migrating_brokers.iter_mut().for_each(confluent::enable_migration);
+    }
+    rights::grant(&mut controller_drafts, &mut migrating_brokers, options.model);
 
     // Derive the files of the later phases from these drafts.
-    let mut files = Vec::new();
-    for (id, base, draft) in controllers {
-        let initial = finish(Stage::Controllers, true, id, base, draft, mask);
-        let before = &initial.properties;
-        files.push(finish(Stage::Finalize, true, id, before, controller::finalized(before), mask));
-        files.push(initial);
-    }
-    for ((id, broker), mut draft) in brokers.iter().zip(migrating) {
+    let mut files: Vec<File> =
+        controllers.into_iter().flat_map(|controller| of_controller(controller, mask)).collect();
+    for ((id, broker), mut draft) in broker_files.iter().zip(migrating_brokers) {
         leave_logins_in_jaas_file(&mut draft, *id, &options.jaas);
         files.extend(of_broker(broker, draft, *id, &cluster, mask));
     }
@@ -337,6 +325,44 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
         files,
         missing,
     })
+}
+
+/// Controllers of the new cluster.
+#[derive(Default)]
+struct Quorum {
+    voters: Vec<Voter>,
+    /// `controller.quorum.bootstrap.servers`, where planned controllers use it instead of voters.
+    bootstrap: Option<String>,
+    is_proposed: bool,
+    has_invented_hosts: bool,
+}
+
+/// Chooses the given voters, else the bootstrap servers of a planned controller, else a proposal. Fails if a controller
+/// has an id that is taken.
+fn choose_quorum(
+    options: &ConfigOptions<'_>,
+    brokers: &[&Properties],
+    planned: &[&Properties],
+    taken_ids: &BTreeSet<i32>,
+) -> Result<Quorum, ConfigError> {
+    let voters = given_voters(options, planned);
+    let bootstrap = planned.iter().find_map(|node| node.get("controller.quorum.bootstrap.servers"));
+    let chosen = if !voters.is_empty() {
+        Quorum { voters, ..Quorum::default() }
+    } else if let Some(servers) = bootstrap {
+        Quorum { bootstrap: Some(servers.to_owned()), ..Quorum::default() }
+    } else {
+        let quorum::Proposal { voters, has_invented_hosts } =
+            quorum::propose(brokers, options.model, taken_ids);
+        Quorum { voters, bootstrap: None, is_proposed: true, has_invented_hosts }
+    };
+
+    let voter_ids = chosen.voters.iter().map(|voter| voter.id);
+    let planned_ids = planned.iter().filter_map(|node| node.node_id());
+    if let Some(id) = voter_ids.chain(planned_ids).find(|id| taken_ids.contains(id)) {
+        return Err(ConfigError::TakenId(id));
+    }
+    Ok(chosen)
 }
 
 /// Returns the voters in the options, or else in the files of planned controllers.
@@ -374,14 +400,23 @@ fn leave_logins_in_jaas_file(draft: &mut Draft, id: i32, jaas: &JaasFiles) {
     }
 }
 
-/// Returns the id, the source file and the settings of each controller, without the controller listener.
+/// Settings of a controller that is ready to migrate.
+struct ControllerDraft<'a> {
+    id: i32,
+    /// File that they are made from.
+    base: &'a Properties,
+    draft: Draft,
+}
+
+/// Drafts each controller, without the controller listener: from its file in `planned`, or else from a broker.
+/// `originals` are the files of the brokers, and `drafts` their completed settings in the same order.
 fn controllers<'a>(
     originals: &[&'a Properties],
     drafts: &[Draft],
     planned: &[&'a Properties],
     cluster: &Cluster,
     model: Option<&Model>,
-) -> Vec<(i32, &'a Properties, Draft)> {
+) -> Vec<ControllerDraft<'a>> {
     let brokers: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
     // A quorum with bootstrap servers lists no voters, so the planned files provide them.
     let mut voters = cluster.voters.clone();
@@ -407,7 +442,7 @@ fn controllers<'a>(
         if neighbor.is_none() {
             controller::require_own_identity(&mut draft, &brokers, &voter.host);
         }
-        (voter.id, base, draft)
+        ControllerDraft { id: voter.id, base, draft }
     };
     voters.iter().map(controller).collect()
 }
@@ -461,6 +496,13 @@ fn missing(files: &[File]) -> Vec<String> {
         }
     }
     nodes.into_iter().map(|(setting, names)| format!("{setting} ({})", names.join(", "))).collect()
+}
+
+fn of_controller(ControllerDraft { id, base, draft }: ControllerDraft<'_>, mask: &Mask) -> [File; 2] {
+    let initial = finish(Stage::Controllers, true, id, base, draft, mask);
+    let before = &initial.properties;
+    let finalized = finish(Stage::Finalize, true, id, before, controller::finalized(before), mask);
+    [finalized, initial]
 }
 
 fn of_broker(given: &Properties, draft: Draft, id: i32, cluster: &Cluster, mask: &Mask) -> [File; 3] {

@@ -37,6 +37,10 @@ pub enum Principal {
 }
 
 impl Principal {
+    fn of_user(name: &str) -> Self {
+        Self::Known(format!("User:{name}"))
+    }
+
     /// Returns the principal if it is known.
     pub fn name(&self) -> Option<&str> {
         if let Self::Known(name) = self { Some(name) } else { None }
@@ -121,37 +125,43 @@ impl<'a> NodeClient<'a> {
             None => {}
         }
 
-        let user = match protocol {
-            None => return Err(format!("the protocol of {listener} is unknown")),
+        match protocol {
+            None => Err(format!("the protocol of {listener} is unknown")),
             Some("SSL") if has_placeholder(client_auth) => {
-                return Err("ssl.client.auth has a placeholder".to_owned());
+                Err("ssl.client.auth has a placeholder".to_owned())
             }
-            Some("SSL") => {
-                let subject = self.subject.get_or_init(|| self.read_subject()).clone()?;
-                let rules =
-                    PrincipalRules::parse(setting("ssl.principal.mapping.rules").unwrap_or("DEFAULT"))
-                        .map_err(|why| format!("ssl.principal.mapping.rules cannot be evaluated: {why}"))?;
-                match rules.apply(&subject) {
-                    Some(user) => user,
-                    None => return Ok(Principal::Unmapped(subject)),
-                }
-            }
+            Some("SSL") => self.map_certificate(setting("ssl.principal.mapping.rules").unwrap_or("DEFAULT")),
+            // The remaining protocols use SASL.
             Some(_) if self.uses_kerberos() => {
-                let principal = self.login_name()?;
-                // The realm of the server's own login is taken as its default realm.
-                let server_login = NodeClient::new(server, self.listener).login_name().ok();
-                let default_realm =
-                    server_login.as_deref().and_then(|login| KerberosName::parse(login).realm);
-                let user = KerberosName::parse(&principal)
-                    .user(setting(KERBEROS_RULES).unwrap_or("DEFAULT"), default_realm);
-                match user.map_err(|why| format!("{KERBEROS_RULES} cannot be evaluated: {why}"))? {
-                    Some(user) => user,
-                    None => return Ok(Principal::Unmapped(principal)),
-                }
+                self.map_kerberos_principal(setting(KERBEROS_RULES).unwrap_or("DEFAULT"), server)
             }
-            Some(_) => self.login_name()?,
-        };
-        Ok(Principal::Known(format!("User:{user}")))
+            Some(_) => Ok(Principal::of_user(&self.login_name()?)),
+        }
+    }
+
+    /// Applies the mapping rules of a server to the subject of this client's certificate.
+    fn map_certificate(&self, rules: &str) -> Result<Principal, String> {
+        let subject = self.subject.get_or_init(|| self.read_subject()).clone()?;
+        let rules = PrincipalRules::parse(rules)
+            .map_err(|why| format!("ssl.principal.mapping.rules cannot be evaluated: {why}"))?;
+        Ok(match rules.apply(&subject) {
+            Some(user) => Principal::of_user(&user),
+            None => Principal::Unmapped(subject),
+        })
+    }
+
+    /// Applies the mapping rules of a server to the Kerberos principal of this client.
+    fn map_kerberos_principal(&self, rules: &str, server: &Properties) -> Result<Principal, String> {
+        let principal = self.login_name()?;
+        // The realm of the server's own login is taken as its default realm.
+        let server_login = NodeClient::new(server, self.listener).login_name().ok();
+        let default_realm = server_login.as_deref().and_then(|login| KerberosName::parse(login).realm);
+
+        let user = KerberosName::parse(&principal).user(rules, default_realm);
+        Ok(match user.map_err(|why| format!("{KERBEROS_RULES} cannot be evaluated: {why}"))? {
+            Some(user) => Principal::of_user(&user),
+            None => Principal::Unmapped(principal),
+        })
     }
 
     fn uses_kerberos(&self) -> bool {

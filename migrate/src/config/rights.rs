@@ -155,12 +155,18 @@ pub(super) fn grant(controllers: &mut [&mut Draft], brokers: &mut [Draft], model
     const ON_BROKERS: &str =
         "controllers send requests to brokers in ZooKeeper mode, and no ACL is known to allow it";
     // Principals are derived from copies, because the drafts change in the loops.
-    let planned: Vec<Properties> = controllers.iter().map(|draft| draft.properties.clone()).collect();
-    let running: Vec<Properties> = brokers.iter().map(|draft| draft.properties.clone()).collect();
+    let controller_settings: Vec<Properties> =
+        controllers.iter().map(|draft| draft.properties.clone()).collect();
+    let broker_settings: Vec<Properties> = brokers.iter().map(|draft| draft.properties.clone()).collect();
 
-    let clients: Vec<NodeClient<'_>> =
-        running.iter().chain(&planned).map(|node| NodeClient::new(node, NodeListener::Controller)).collect();
-    for (draft, server) in controllers.iter_mut().zip(&planned).filter(|(_, node)| has_authorizer(node)) {
+    let clients: Vec<NodeClient<'_>> = broker_settings
+        .iter()
+        .chain(&controller_settings)
+        .map(|node| NodeClient::new(node, NodeListener::Controller))
+        .collect();
+    for (draft, server) in
+        controllers.iter_mut().zip(&controller_settings).filter(|(_, node)| has_authorizer(node))
+    {
         for client in &clients {
             match client.principal_on(server) {
                 Principal::Known(name) => add_super_user(draft, &name, ON_CONTROLLERS),
@@ -174,8 +180,8 @@ pub(super) fn grant(controllers: &mut [&mut Draft], brokers: &mut [Draft], model
 
     let acls = model.and_then(ClusterAcls::of);
     let clients: Vec<NodeClient<'_>> =
-        planned.iter().map(|node| NodeClient::new(node, NodeListener::InterBroker)).collect();
-    for (draft, server) in brokers.iter_mut().zip(&running).filter(|(_, node)| has_authorizer(node)) {
+        controller_settings.iter().map(|node| NodeClient::new(node, NodeListener::InterBroker)).collect();
+    for (draft, server) in brokers.iter_mut().zip(&broker_settings).filter(|(_, node)| has_authorizer(node)) {
         for client in &clients {
             let principal = client.principal_on(server);
             // As a super user of a broker, the anonymous principal would open every topic to every client.

@@ -59,19 +59,13 @@ pub(super) fn health(now: &Situation<'_>) -> Vec<Condition> {
         (Goal::Handover, _) if !is_led_by_kraft(facts) => {}
         (Goal::Handover, subject) => {
             all.extend([now.brokers_answer(), replica_holders_answer(now)]);
-            // Controllers without a leader change nothing any more, and the cluster needs a broker to take over.
-            // A refusal to describe the quorum hides the leader, so there may be one.
-            let is_serving = facts
-                .quorum
-                .as_ref()
-                .is_some_and(|quorum| quorum.leader.is_some() || quorum.refusal.is_some());
-            let is_copied = now.assessment.phase != Some(Phase::Copy);
             let is_start_of_step = subject.is_none();
-            if is_start_of_step && is_serving && is_copied && !request.is_unsafe {
+            if is_start_of_step && !request.is_unsafe && may_be_in_dual_write(now) {
                 all.extend([now.partitions(), now.dual_write(), now.sides_are_equal()]);
             }
         }
         (_, Some(Subject::Controller { .. })) => {}
+        // The other steps restart brokers.
         (goal, _) => {
             if goal == Goal::BackToHybrid {
                 all.extend([holds_controller_node(facts), has_leader(facts)]);
@@ -83,6 +77,15 @@ pub(super) fn health(now: &Situation<'_>) -> Vec<Condition> {
         }
     }
     all
+}
+
+/// Returns true if the copy is over and the controllers may have a leader. Without one, they change nothing any more, and
+/// the cluster needs a broker to take over.
+fn may_be_in_dual_write(now: &Situation<'_>) -> bool {
+    // A refusal to describe the quorum hides the leader, so there may be one.
+    let may_have_leader =
+        now.facts.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_some() || quorum.refusal.is_some());
+    may_have_leader && now.assessment.phase != Some(Phase::Copy)
 }
 
 /// Returns true if brokers may depend on the KRaft controllers.
@@ -106,9 +109,12 @@ fn is_reversible(now: &Situation<'_>) -> Condition {
     }
 
     // The controllers need not be asked if ZooKeeper shows no trace of them.
-    let is_enough =
-        |zk: &&ZooKeeper| facts.quorum.is_some() || zk.is_led_by_broker() && zk.migration.is_none();
-    let Some(zookeeper) = facts.zookeeper.as_ref().filter(is_enough) else {
+    let shows_no_controllers =
+        |zookeeper: &ZooKeeper| zookeeper.is_led_by_broker() && zookeeper.migration.is_none();
+    let zookeeper = facts.zookeeper.as_ref();
+    let Some(zookeeper) =
+        zookeeper.filter(|zookeeper| facts.quorum.is_some() || shows_no_controllers(zookeeper))
+    else {
         return condition(None, "needs ZooKeeper and the controllers: use --zookeeper and --controllers");
     };
 
@@ -120,28 +126,36 @@ fn is_reversible(now: &Situation<'_>) -> Condition {
         return condition(Some(false), &seen);
     }
 
-    // Each of these three proves that the migration is not finalized.
-    let has_current_log =
-        facts.log.as_ref().and_then(LogFacts::committed).is_some() && now.old_log().is_none();
-    let answers = || facts.nodes.iter().filter_map(|node| node.seen.as_ref().ok());
-    let is_zookeeper_only =
-        answers().any(|seen| seen.mode() == Mode::ZooKeeper) && in_kraft_mode(facts).is_empty();
-    let is_uncopied = zookeeper.migration().is_some_and(|node| node.metadata_offset <= 0)
-        && in_kraft_mode(facts).is_empty();
-    if has_current_log || is_zookeeper_only || is_uncopied {
+    if has_proof_against_finalization(now, zookeeper) {
         let phase = now.assessment.phase.map(|phase| phase.to_string());
         return condition(Some(true), phase.as_deref().unwrap_or("no broker runs in KRaft mode"));
     }
 
     match facts.quorum.as_ref().and_then(|quorum| quorum.refusal.as_deref()) {
         Some(refusal) => condition(None, refusal),
-        None if answers().all(|seen| seen.mode() == Mode::Controller) => {
+        None if answering_modes(facts).all(|mode| mode == Mode::Controller) => {
             condition(None, "no broker answers, and the metadata log was not read: start a broker")
         }
         None => {
             condition(None, "only the current metadata log shows it: start a majority of the controllers")
         }
     }
+}
+
+/// Returns true if the metadata log, the brokers or ZooKeeper show that the migration is not finalized. The caller has ruled
+/// out phase G, so any current log is such a proof.
+fn has_proof_against_finalization(now: &Situation<'_>, zookeeper: &ZooKeeper) -> bool {
+    let facts = now.facts;
+    let has_current_log =
+        facts.log.as_ref().and_then(LogFacts::committed).is_some() && now.old_log().is_none();
+    let has_zookeeper_broker = answering_modes(facts).any(|mode| mode == Mode::ZooKeeper);
+    let is_uncopied = zookeeper.migration().is_some_and(|node| node.metadata_offset <= 0);
+    has_current_log || (in_kraft_mode(facts).is_empty() && (has_zookeeper_broker || is_uncopied))
+}
+
+/// Returns the mode of each node that has answered.
+fn answering_modes(facts: &Facts) -> impl Iterator<Item = Mode> {
+    facts.nodes.iter().filter_map(|node| Some(node.seen.as_ref().ok()?.mode()))
 }
 
 fn no_kraft_broker(facts: &Facts) -> Condition {

@@ -419,8 +419,9 @@ fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     let log = facts.log.as_ref()?;
 
     let is_waiting = |id: &i32| {
-        let since = zookeeper.brokers.get(id);
-        since.is_some_and(|since| facts.now_ms - since > MAX_IDLE_MS) && !log.brokers.contains_key(id)
+        let registered_ms = zookeeper.brokers.get(id);
+        let has_run_for_a_while = registered_ms.is_some_and(|at_ms| facts.now_ms - at_ms > MAX_IDLE_MS);
+        has_run_for_a_while && !log.brokers.contains_key(id)
     };
     let seen = facts.nodes.iter().filter_map(|node| Some((node.id?, node.seen.as_ref().ok()?)));
     let migrating = seen.filter(|(_, seen)| seen.mode() == Mode::ZooKeeper && seen.is_migration_ready);
@@ -484,35 +485,52 @@ fn brokers_down(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let phase = assessment.phase.filter(|phase| *phase != Phase::ZooKeeper)?;
     let zookeeper = facts.zookeeper.as_ref();
     let assigned = zookeeper.and_then(|zookeeper| zookeeper.assigned.as_ref());
+    let down = stopped_brokers(facts, phase);
+    if down.is_empty() {
+        return None;
+    }
+
+    // A broker without replicas may have been decommissioned, so it raises no alarm.
+    let is_alarm = |broker: &StoppedBroker| {
+        let may_have_replicas = assigned.is_none_or(|assigned| assigned.contains(&broker.id));
+        may_have_replicas && facts.now_ms - broker.since_ms > MAX_IDLE_MS
+    };
+    let urgency =
+        if phase != Phase::Final && down.iter().any(is_alarm) { Urgency::Alarm } else { Urgency::Notice };
+
+    let ids = list(down.iter().map(|broker| broker.id));
+    Some(Trouble::of(urgency, &BROKER_DOWN, format!("brokers {ids} are down: their replicas fall behind")))
+}
+
+struct StoppedBroker {
+    id: i32,
+    /// Time at which it was fenced, or 0 if that is unknown.
+    since_ms: i64,
+}
+
+/// Returns the brokers that neither answer nor are registered in ZooKeeper, among those that the metadata log shows as
+/// fenced. In phases E and F without the log, all brokers with replicas are candidates.
+fn stopped_brokers(facts: &Facts, phase: Phase) -> Vec<StoppedBroker> {
+    let zookeeper = facts.zookeeper.as_ref();
     let responding = facts.nodes.iter().filter(|node| !node.is_controller && node.seen.is_ok());
     let mut running: BTreeSet<i32> = responding.filter_map(|node| node.id).collect();
     let has_responses = !running.is_empty();
     running.extend(zookeeper.iter().flat_map(|zookeeper| zookeeper.brokers.keys()));
 
-    // Each broker with the time at which it was fenced, or 0 if that is unknown.
-    let mut down: Vec<(i32, i64)> = match &facts.log {
+    let mut stopped: Vec<StoppedBroker> = match &facts.log {
         Some(log) => {
-            let stopped = log.brokers.iter().filter(|(_, broker)| broker.is_fenced && !broker.is_starting());
-            stopped.map(|(id, broker)| (*id, broker.since_ms)).collect()
+            let fenced = log.brokers.iter().filter(|(_, broker)| broker.is_fenced && !broker.is_starting());
+            fenced.map(|(id, broker)| StoppedBroker { id: *id, since_ms: broker.since_ms }).collect()
+        }
+        None if has_responses && matches!(phase, Phase::Hybrid | Phase::DualWrite) => {
+            let assigned = zookeeper.and_then(|zookeeper| zookeeper.assigned.as_ref());
+            assigned.into_iter().flatten().map(|id| StoppedBroker { id: *id, since_ms: 0 }).collect()
         }
         // Before the copy, ZooKeeper lists all running brokers, and `absent_brokers` reports the others.
-        None if has_responses && matches!(phase, Phase::Hybrid | Phase::DualWrite) => {
-            assigned?.iter().map(|id| (*id, 0)).collect()
-        }
-        None => return None,
+        None => Vec::new(),
     };
-    down.retain(|(id, _)| !running.contains(id));
-
-    // A broker without replicas may have been decommissioned.
-    let is_alarm = |(id, since_ms): &(i32, i64)| {
-        facts.now_ms - since_ms > MAX_IDLE_MS && assigned.is_none_or(|assigned| assigned.contains(id))
-    };
-    let urgency =
-        if phase != Phase::Final && down.iter().any(is_alarm) { Urgency::Alarm } else { Urgency::Notice };
-    (!down.is_empty()).then(|| {
-        let ids = list(down.iter().map(|(id, _)| id));
-        Trouble::of(urgency, &BROKER_DOWN, format!("brokers {ids} are down: their replicas fall behind"))
-    })
+    stopped.retain(|broker| !running.contains(&broker.id));
+    stopped
 }
 
 /// Detects KRaft brokers that have registered, but do not finish their start.

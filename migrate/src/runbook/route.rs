@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::features::METADATA_VERSION;
+use kr_kafka::properties::Properties;
 use kr_text::escape::escape;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -161,18 +162,17 @@ fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     let mut quotas = BTreeSet::new();
     if software.line < Some((3, 0)) {
         for file in facts.broker_files() {
-            for replacement in kafka2::replacements(file) {
-                let is_shared =
-                    facts.broker_files().all(|other| kafka2::replacements(other).contains(&replacement));
-                let target = if is_shared { "every broker" } else { &file.name };
-                let (key, value) = replacement;
-                let line = format!("{target}: {key}={value}");
+            for line in replacement_lines(facts, file) {
                 if !settings.contains(&line) {
                     settings.push(line);
                 }
             }
-            quotas
-                .extend(kafka2::QUOTA_KEYS.iter().filter_map(|(old, new)| Some((old, new, file.get(old)?))));
+
+            for (old, new) in kafka2::QUOTA_KEYS {
+                if let Some(value) = file.get(old) {
+                    quotas.insert((old, new, value));
+                }
+            }
         }
     }
 
@@ -182,6 +182,18 @@ fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     let advice = "set these lines in the files of the brokers, and do not restart them yet".to_owned();
     let edit_files = (!settings.is_empty()).then_some(UpgradeStep { advice, settings });
     quotas.chain(edit_files).collect()
+}
+
+/// Returns the settings that replace those of a file that Kafka 3.0 removed, each with the file or files that need it.
+fn replacement_lines(facts: &Facts<'_>, file: &Properties) -> Vec<String> {
+    let mut lines = Vec::new();
+    for replacement in kafka2::replacements(file) {
+        let is_shared = facts.broker_files().all(|other| kafka2::replacements(other).contains(&replacement));
+        let target = if is_shared { "every broker" } else { &file.name };
+        let (key, value) = replacement;
+        lines.push(format!("{target}: {key}={value}"));
+    }
+    lines
 }
 
 fn to_kafka_4(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {

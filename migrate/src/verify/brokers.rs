@@ -113,52 +113,64 @@ fn is_same_value(name: &str, one: &str, other: &str) -> bool {
 
 /// Flattens the metadata that the brokers reported into facts with the same keys as those of the log.
 fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
-    let topics = reported.topics.iter().filter(|topic| !topic.partitions.is_empty()).flat_map(|topic| {
-        let id = topic.id.map(|id| (("topic", topic.name.clone(), "id".to_owned()), id.to_string()));
-        let partitions = topic.partitions.iter().flat_map(move |partition| {
-            of_partition(&format!("{}-{}", topic.name, partition.id), &partition.replicas, partition.leader)
-        });
-        id.into_iter().chain(partitions)
-    });
+    let mut facts = BTreeMap::new();
+    for topic in reported.topics.iter().filter(|topic| !topic.partitions.is_empty()) {
+        if let Some(id) = topic.id {
+            facts.insert(("topic", topic.name.clone(), "id".to_owned()), id.to_string());
+        }
+        for partition in &topic.partitions {
+            let name = format!("{}-{}", topic.name, partition.id);
+            facts.extend(of_partition(&name, &partition.replicas, partition.leader));
+        }
+    }
 
-    let configs = reported.configs.iter().flat_map(|(target, entries)| {
+    for (target, entries) in &reported.configs {
         let (kind, name) = configured(target);
+        // Brokers also list inherited values, which the log does not have for this resource.
         let source = match target {
             ConfigTarget::Topic(_) => ConfigSource::Topic,
             ConfigTarget::Broker(_) => ConfigSource::Broker,
             _ => ConfigSource::BrokerDefault,
         };
-        let own = entries.iter().filter(move |entry| entry.source == source && !is_password(&entry.name));
-        own.filter_map(move |entry| Some(((kind, name.clone(), entry.name.clone()), entry.value.clone()?)))
-    });
+        for entry in entries.iter().filter(|entry| entry.source == source && !is_password(&entry.name)) {
+            if let Some(value) = &entry.value {
+                facts.insert((kind, name.clone(), entry.name.clone()), value.clone());
+            }
+        }
+    }
 
-    let quotas = reported.quotas.iter().flatten().flat_map(|(entity, values)| {
+    for (entity, values) in reported.quotas.iter().flatten() {
         let name = quota_entity(entity.0.iter());
-        values.iter().map(move |(key, value)| (("quota", name.clone(), key.clone()), value.to_string()))
-    });
+        for (key, value) in values.iter() {
+            facts.insert(("quota", name.clone(), key.clone()), value.to_string());
+        }
+    }
 
-    let acls = reported.acls.iter().flatten().map(|acl| {
-        let (resource, entry) = describe_acl(&AccessControlEntryRecord {
-            resource_type: acl.resource_type.to_wire(),
-            resource_name: acl.resource_name.clone(),
-            pattern_type: acl.pattern.to_wire(),
-            principal: acl.principal.clone(),
-            host: acl.host.clone(),
-            operation: acl.operation.to_wire(),
-            permission_type: acl.permission.to_wire(),
-            ..AccessControlEntryRecord::default()
-        });
-        (("acl", resource, entry), "there".to_owned())
-    });
+    for acl in reported.acls.iter().flatten() {
+        let (resource, entry) = describe_acl(&acl_record(acl));
+        facts.insert(("acl", resource, entry), "there".to_owned());
+    }
 
-    let users = reported.users.iter().flatten().flat_map(|(name, credentials)| {
-        let key = move |credential: &ScramCredential| {
-            (CREDENTIAL, name.clone(), credential.mechanism.name().to_owned())
-        };
-        credentials.iter().map(move |credential| (key(credential), credential.iterations.to_string()))
-    });
+    for (user, credentials) in reported.users.iter().flatten() {
+        for credential in credentials {
+            let key = (CREDENTIAL, user.clone(), credential.mechanism.name().to_owned());
+            facts.insert(key, credential.iterations.to_string());
+        }
+    }
+    facts
+}
 
-    topics.chain(configs).chain(quotas).chain(acls).chain(users).collect()
+fn acl_record(acl: &Acl) -> AccessControlEntryRecord {
+    AccessControlEntryRecord {
+        resource_type: acl.resource_type.to_wire(),
+        resource_name: acl.resource_name.clone(),
+        pattern_type: acl.pattern.to_wire(),
+        principal: acl.principal.clone(),
+        host: acl.host.clone(),
+        operation: acl.operation.to_wire(),
+        permission_type: acl.permission.to_wire(),
+        ..AccessControlEntryRecord::default()
+    }
 }
 
 /// Returns the kind and name of a config resource, as used in the facts of the log.
@@ -174,19 +186,12 @@ fn configured(target: &ConfigTarget) -> (&'static str, String) {
 fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
     let described_resources: BTreeSet<(&str, String)> =
         reported.configs.iter().map(|(target, _)| configured(target)).collect();
-    let hidden_configs: BTreeSet<Key> = reported
-        .configs
-        .iter()
-        .flat_map(|(target, entries)| {
-            let (kind, name) = configured(target);
-            let hidden = entries.iter().filter(|entry| entry.is_sensitive && entry.value.is_none());
-            hidden.map(move |entry| (kind, name.clone(), entry.name.clone()))
-        })
-        .collect();
+    let hidden_configs = hidden_configs(reported);
 
     let listed: BTreeSet<&str> = reported.topics.iter().map(|topic| topic.name.as_str()).collect();
     let is_visible = |topic: &str| !reported.may_hide_topics || listed.contains(topic);
     let is_reported = |key @ (kind, name, field): &Key| match *kind {
+        // Brokers in ZooKeeper mode do not learn of a topic without partitions.
         "topic" => {
             is_visible(name) && log.topic_by_name(name).is_some_and(|topic| !topic.partitions.is_empty())
         }
@@ -214,6 +219,18 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         (key, credential.iterations.to_string())
     });
     reported_facts.chain(partitions).chain(credentials).collect()
+}
+
+/// Returns the configs whose values the brokers hide.
+fn hidden_configs(reported: &BrokerMetadata) -> BTreeSet<Key> {
+    let mut hidden = BTreeSet::new();
+    for (target, entries) in &reported.configs {
+        let (kind, name) = configured(target);
+        for entry in entries.iter().filter(|entry| entry.is_sensitive && entry.value.is_none()) {
+            hidden.insert((kind, name.clone(), entry.name.clone()));
+        }
+    }
+    hidden
 }
 
 fn of_partition(name: &str, replicas: &[NodeId], leader: Option<NodeId>) -> [(Key, String); 2] {

@@ -26,7 +26,6 @@ const MOVED: &str = "moved to this machine";
 /// file has only a placeholder.
 pub(super) fn localize(node: &mut Node, registered: &[String], layout: &mut Layout) {
     let id = node.id;
-    let role = if node.is_controller { "controller" } else { "broker" };
     if !node.is_controller {
         node.file.remove("controller.listener.names", "the files of the phases set it");
         node.file.values.entry("listeners".to_owned()).or_insert_with(|| "PLAINTEXT://:9092".to_owned());
@@ -53,7 +52,15 @@ pub(super) fn localize(node: &mut Node, registered: &[String], layout: &mut Layo
     remove_misplaced(&mut node.file, &["listeners", "advertised.listeners", "log.dirs", "zookeeper.connect"]);
     remove_misplaced(&mut node.dynamic, &LISTENER_KEYS);
 
-    // A broker keeps its number of log directories.
+    move_log_dirs(node, layout);
+    node.file.set("zookeeper.connect", &layout.zookeeper(), MOVED);
+    node.file.values.entry(CLEANER_BUFFER.to_owned()).or_insert_with(|| CLEANER_BUFFER_BYTES.to_string());
+}
+
+/// Puts the log directories of a node into the directory of the rehearsal. A broker keeps their number.
+fn move_log_dirs(node: &mut Node, layout: &Layout) {
+    let id = node.id;
+    let role = if node.is_controller { "controller" } else { "broker" };
     let directory_count = match node.file.get("log.dirs") {
         Some(list) if !node.is_controller => list.split(',').count(),
         _ => 1,
@@ -62,9 +69,6 @@ pub(super) fn localize(node: &mut Node, registered: &[String], layout: &mut Layo
     let directories =
         (1..=directory_count).map(|index| format!("{}/{role}-{id}/data{}", layout.home, suffix(index)));
     node.file.set("log.dirs", &directories.collect::<Vec<_>>().join(","), MOVED);
-
-    node.file.set("zookeeper.connect", &layout.zookeeper(), MOVED);
-    node.file.values.entry(CLEANER_BUFFER.to_owned()).or_insert_with(|| CLEANER_BUFFER_BYTES.to_string());
 }
 
 /// Adapts dynamic configs that belong to no file: the defaults, and those of brokers without a file.

@@ -24,7 +24,7 @@ pub(super) struct EncoderSecrets {
 pub(super) struct StoredConfig {
     secret: Option<Secret>,
     /// Passwords that are stored without encryption.
-    clear: BTreeSet<String>,
+    unencrypted: BTreeSet<String>,
     /// Values that Kafka cannot read either. They stay unreadable, so that it reacts to them.
     unreadable: Map<String, Value>,
 }
@@ -36,7 +36,7 @@ pub(super) fn read(path: &str, data: &[u8], secrets: &EncoderSecrets) -> Option<
     let mut layer = Layer { source: path.to_owned(), ..Layer::default() };
     let mut stored = StoredConfig {
         secret: secrets.secrets.first().cloned(),
-        clear: BTreeSet::new(),
+        unencrypted: BTreeSet::new(),
         unreadable: Map::new(),
     };
 
@@ -54,26 +54,34 @@ pub(super) fn read(path: &str, data: &[u8], secrets: &EncoderSecrets) -> Option<
             }
         };
 
-        let plain = match is_password(&key).then(|| decrypt(&text, &secrets.secrets)) {
-            None => text,
-            Some(Ok(plain)) => plain,
-            // The password is stored without encryption.
-            Some(Err(PasswordError::Form)) => {
-                stored.clear.insert(key.clone());
+        if !is_password(&key) {
+            layer.values.insert(key, text);
+            continue;
+        }
+
+        let plain = match decrypt(&text, &secrets.secrets) {
+            Ok(plain) => plain,
+            Err(PasswordError::Form) => {
+                stored.unencrypted.insert(key.clone());
                 text
             }
-            Some(Err(PasswordError::Secret)) if !secrets.is_generated => {
-                // Replace it by a value that no node can decrypt. Another node may have the secret of the original, which can
-                // contain addresses.
-                let discarded_secret = Secret::new(rand::random::<u128>().to_string());
-                stored.unreadable.insert(key, encode("unreadable", &discarded_secret).into());
+            // The secrets of the stand-in are not generated ones, so the password stays unreadable for it.
+            Err(PasswordError::Secret) if !secrets.is_generated => {
+                stored.unreadable.insert(key, undecryptable_password().into());
                 continue;
             }
-            Some(Err(_)) => UNKNOWN.to_owned(),
+            Err(_) => UNKNOWN.to_owned(),
         };
         layer.values.insert(key, plain);
     }
     Some((layer, stored))
+}
+
+/// Returns a value that no node can decrypt. The original value is not kept, because it can contain addresses and another
+/// node may have its secret.
+fn undecryptable_password() -> String {
+    let discarded_secret = Secret::new(rand::random::<u128>().to_string());
+    encode("unreadable", &discarded_secret)
 }
 
 fn decrypt(text: &str, secrets: &[Secret]) -> Result<String, PasswordError> {
@@ -92,7 +100,7 @@ impl StoredConfig {
         let mut config = self.unreadable.clone();
         for (key, value) in &layer.values {
             let value = match &self.secret {
-                Some(secret) if is_password(key) && !self.clear.contains(key) => encode(value, secret),
+                Some(secret) if is_password(key) && !self.unencrypted.contains(key) => encode(value, secret),
                 _ => value.clone(),
             };
             config.insert(key.clone(), value.into());

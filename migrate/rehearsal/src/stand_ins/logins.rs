@@ -24,31 +24,23 @@ pub(super) fn plain_login(user: &str, password: &str) -> String {
 /// Adapts the logins of all nodes, and returns true if a SCRAM login was generated. Nodes log in to each other, so a
 /// login that one node cannot keep is replaced on all of them. `replace_all` replaces even the usable ones.
 pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bool {
-    let mut replaced = BTreeSet::new();
+    let mut keys_to_replace = BTreeSet::new();
     for node in nodes.iter_mut() {
-        replaced.extend(use_local_mechanisms(node));
-        // A missing login is in a JAAS file on the node's machine. An empty one is unusable, so it is replaced below.
-        for key in required_logins(node) {
-            if node.dynamic.get(&key).is_none() {
-                node.file.values.entry(key).or_default();
-            }
-        }
-
+        keys_to_replace.extend(use_local_mechanisms(node));
+        add_missing_logins(node);
         for layer in node.layers() {
-            let unusable = |key: &str| replace_all || layer.get(key).and_then(reduced).is_none();
-            replaced.extend(layer.keys(|key| key.ends_with(JAAS) && unusable(key)));
-            // Without its callback handler, a login does not know the users.
-            let handlers = layer.changes.keys().filter_map(|key| key.strip_suffix(".callback.handler.class"));
-            replaced
-                .extend(handlers.filter_map(|key| Some(format!("{}{JAAS}", key.rsplit_once("sasl.")?.0))));
+            let is_usable = |key: &str| layer.get(key).and_then(reduced).is_some();
+            keys_to_replace.extend(layer.keys(|key| key.ends_with(JAAS) && (replace_all || !is_usable(key))));
+            keys_to_replace.extend(logins_without_handler(layer));
         }
     }
 
     let mut has_scram = false;
     for layer in nodes.iter_mut().flat_map(Node::layers) {
-        for key in layer.keys(|key| replaced.contains(key)) {
+        for key in layer.keys(|key| keys_to_replace.contains(key)) {
             let login = match mechanism_of(&key).as_deref() {
                 Some("PLAIN") => plain_login(NODE_USER, password),
+                // The other mechanisms that need no other service are those of SCRAM.
                 Some(mechanism) if is_local(mechanism) => {
                     has_scram = true;
                     format!("{SCRAM_MODULE} required username=\"{NODE_USER}\" password=\"{password}\";")
@@ -63,6 +55,24 @@ pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bo
         reduce(layer);
     }
     has_scram
+}
+
+/// Returns the keys of the logins whose callback handler was removed. Without it, a login does not know the users.
+fn logins_without_handler(layer: &Layer) -> impl Iterator<Item = String> {
+    layer.changes.keys().filter_map(|key| {
+        let (prefix, _) = key.strip_suffix(".callback.handler.class")?.rsplit_once("sasl.")?;
+        Some(format!("{prefix}{JAAS}"))
+    })
+}
+
+/// Adds an empty login for each one that is only in a JAAS file on the node's machine. An empty login is unusable, so
+/// it gets replaced.
+fn add_missing_logins(node: &mut Node) {
+    for key in required_logins(node) {
+        if node.dynamic.get(&key).is_none() {
+            node.file.values.entry(key).or_default();
+        }
+    }
 }
 
 /// Removes all options except users and passwords from the logins of a layer, and all logins of other kinds.
@@ -140,31 +150,41 @@ fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
         (INTER_BROKER, uses_sasl(inter_broker)),
         (CONTROLLER, controller.is_some_and(uses_sasl)),
     ];
-    for (key, _) in defaults.into_iter().filter(|(key, is_used)| *is_used && settings.get(key).is_none()) {
-        node.file.values.insert(key.to_owned(), "GSSAPI".to_owned());
-    }
-
-    for layer in node.layers() {
-        for key in layer.keys(|key| [ENABLED, INTER_BROKER, CONTROLLER].contains(&keys::base_name(key))) {
-            let given =
-                layer.get(&key).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty());
-            if given.clone().all(is_local) {
-                continue;
-            }
-            let local: BTreeSet<&str> =
-                given.map(|name| if is_local(name) { name } else { "PLAIN" }).collect();
-            let local = Vec::from_iter(local).join(",");
-            layer.set(&key, &local, "PLAIN replaces the mechanisms that need another service");
+    for (key, is_used) in defaults {
+        if is_used && settings.get(key).is_none() {
+            node.file.values.insert(key.to_owned(), "GSSAPI".to_owned());
         }
     }
 
+    node.layers().into_iter().for_each(replace_mechanisms);
+
     let is_replaced =
         |key: &str| node.file.changes.contains_key(key) || node.dynamic.changes.contains_key(key);
-    let outgoing = [(INTER_BROKER, Some(inter_broker)), (CONTROLLER, controller)].into_iter();
-    outgoing
-        .filter(|(key, _)| is_replaced(key))
-        .filter_map(|(_, name)| Some(login_key(name?, "PLAIN")))
-        .collect()
+    let mut outgoing_logins = Vec::new();
+    if is_replaced(INTER_BROKER) {
+        outgoing_logins.push(login_key(inter_broker, "PLAIN"));
+    }
+    if is_replaced(CONTROLLER)
+        && let Some(controller) = controller
+    {
+        outgoing_logins.push(login_key(controller, "PLAIN"));
+    }
+    outgoing_logins
+}
+
+/// Replaces mechanisms that need another service by PLAIN, in all settings of a layer that name mechanisms.
+fn replace_mechanisms(layer: &mut Layer) {
+    for key in layer.keys(|key| [ENABLED, INTER_BROKER, CONTROLLER].contains(&keys::base_name(key))) {
+        let mechanisms =
+            layer.get(&key).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty());
+        if mechanisms.clone().all(is_local) {
+            continue;
+        }
+        let local: BTreeSet<&str> =
+            mechanisms.map(|name| if is_local(name) { name } else { "PLAIN" }).collect();
+        let local = Vec::from_iter(local).join(",");
+        layer.set(&key, &local, "PLAIN replaces the mechanisms that need another service");
+    }
 }
 
 /// Returns true if a mechanism needs no other service.

@@ -102,67 +102,43 @@ impl StandIns {
         Self::of(&original, layout)
     }
 
-    /// Creates the stand-ins, and assigns their ports in the layout.
+    /// Creates the stand-ins: nodes with the settings of the original ones, adapted so that they run on this machine.
+    /// Assigns their ports in the layout.
     pub(crate) fn of(original: &Original<'_>, layout: &mut Layout) -> Result<Self, Error> {
         let has_files = !original.files.is_empty();
+        // All generated logins, stores and secrets share this password.
         let password = format!("{:032x}", rand::random::<u128>());
         let mut replacements = Replacements::default();
+
         let Roster { mut nodes, dead, controllers } =
             Roster::of(original.model, original.files, original.voters, &mut replacements)?;
-        let secrets: BTreeMap<i32, EncoderSecrets> =
-            nodes.iter_mut().map(|node| (node.id, encoder_secrets(node, original, &password))).collect();
-        let (stored, mut without_file) = read_dynamic_configs(original, &mut nodes, &secrets);
-
+        let mut dynamic_configs = read_dynamic_configs(original, &mut nodes, &password);
         // The rights depend on the original principals, so read them before the settings change.
         let principals = rights::principals(&nodes, original.files);
-        for node in &mut nodes {
-            let registration =
-                original.model.brokers.get(&node.id.to_string()).and_then(|node| node.as_ref().ok());
-            node.layers().into_iter().for_each(|layer| allowed::filter(layer, &password));
-            addresses::localize(node, registration.map_or(&[][..], |broker| &broker.endpoints), layout);
-        }
-        for layer in &mut without_file {
-            allowed::filter(layer, &password);
-            addresses::localize_without_file(layer);
-            logins::reduce(layer);
-        }
 
-        let voters = controllers.iter().map(|id| Voter {
-            id: *id,
-            host: HOST.to_owned(),
-            port: layout.port(*id, VOTER),
-        });
-        let voters: Vec<Voter> = voters.collect();
-
+        move_to_this_machine(&mut nodes, original.model, &password, layout);
+        dynamic_configs.move_to_this_machine(&password);
+        let voters = local_voters(&controllers, layout);
         let mut tree = zookeeper::copy(original.tree, original.model, layout, &mut replacements)?;
+
+        // Without files, the nodes have only plaintext listeners, so the scripts need no client properties.
         let mut other_files = vec![(CLIENT_FILE.to_owned(), Vec::new())];
         if has_files {
-            other_files = secure(&mut nodes, &mut tree, &password, layout, &mut replacements)?;
+            other_files = adapt_security(&mut nodes, &mut tree, &password, layout, &mut replacements)?;
             rights::transfer(&mut nodes, &principals, original.model, &mut tree, &mut replacements)?;
             nodes.iter().for_each(|node| replacements.add_layer(&node.file));
         }
-        let layers: Vec<&Layer> = nodes.iter().map(|node| &node.dynamic).chain(&without_file).collect();
-        write_dynamic_configs(&mut tree, &stored, &layers, &mut replacements)?;
+        write_dynamic_configs(&mut tree, &dynamic_configs, &nodes, &mut replacements)?;
 
+        // The files of the phases are generated from the adapted cluster, as for a real migration.
         let model = Model::read(&tree);
-        let given: Vec<Properties> = nodes.iter().map(file_of).collect();
-        let password_secret = nodes[0].file.get(ENCODER_SECRET).map(Secret::new);
-        let options = ConfigOptions {
-            controllers: voters,
-            directory: Some(format!("{}/controller-{{id}}/data", layout.home)),
-            version: original.version.to_owned(),
-            model: Some(&model),
-            password_secret: original.password_secret.cloned(),
-            ..ConfigOptions::default()
-        };
-        let phase_files =
-            files(&given, &options, &Mask::default()).map_err(|error| Error::Files(error.to_string()))?;
-        other_files.extend(given.iter().map(|file| (file.name.clone(), file.text())));
+        let node_files: Vec<Properties> = nodes.iter().map(file_of).collect();
+        let phase_files = generate_phase_files(original, &node_files, &model, voters, layout)?;
+        other_files.extend(node_files.iter().map(|file| (file.name.clone(), file.text())));
 
         let brokers: Vec<i32> = nodes.iter().filter(|node| !node.is_controller).map(|node| node.id).collect();
         let listener = if has_files { ADMIN_LISTENER } else { "PLAINTEXT" };
         let bootstrap = brokers.iter().map(|id| layout.address(*id, listener)).collect();
-        let replacements = replacements.into_list();
         Ok(Self {
             tree,
             model,
@@ -171,8 +147,8 @@ impl StandIns {
             phase_files,
             other_files,
             bootstrap,
-            password_secret,
-            replacements,
+            password_secret: nodes[0].file.get(ENCODER_SECRET).map(Secret::new),
+            replacements: replacements.into_list(),
         })
     }
 
@@ -209,12 +185,30 @@ fn encoder_secrets(node: &mut Node, original: &Original<'_>, generated: &str) ->
     EncoderSecrets { secrets, is_generated: node.file.get(ENCODER_SECRET) == Some(generated) }
 }
 
-/// Reads `/config/brokers`. Nodes with a file get their own configs; the other configs are returned.
-fn read_dynamic_configs(
-    original: &Original<'_>,
-    nodes: &mut [Node],
-    secrets: &BTreeMap<i32, EncoderSecrets>,
-) -> (BTreeMap<String, StoredConfig>, Vec<Layer>) {
+/// Content of `/config/brokers`, apart from the settings that the nodes hold.
+struct DynamicConfigs {
+    /// Data that is needed to write each config back, by path.
+    stored: BTreeMap<String, StoredConfig>,
+    /// Configs that belong to no node with a file, such as the defaults.
+    without_file: Vec<Layer>,
+}
+
+impl DynamicConfigs {
+    fn move_to_this_machine(&mut self, password: &str) {
+        for layer in &mut self.without_file {
+            allowed::filter(layer, password);
+            addresses::localize_without_file(layer);
+            logins::reduce(layer);
+        }
+    }
+}
+
+/// Reads `/config/brokers`. Nodes with a file get their own configs; the other configs are returned. A node whose
+/// `password.encoder.secret` is not available gets the `generated` one.
+fn read_dynamic_configs(original: &Original<'_>, nodes: &mut [Node], generated: &str) -> DynamicConfigs {
+    let secrets: BTreeMap<i32, EncoderSecrets> =
+        nodes.iter_mut().map(|node| (node.id, encoder_secrets(node, original, generated))).collect();
+
     let mut stored = BTreeMap::new();
     let mut without_file = Vec::new();
     let first = nodes[0].id;
@@ -231,14 +225,14 @@ fn read_dynamic_configs(
             None => without_file.push(layer),
         }
     }
-    (stored, without_file)
+    DynamicConfigs { stored, without_file }
 }
 
 /// Writes `/config/brokers`. Data that is not a config is emptied, because Kafka may read more of it than `kr` does.
 fn write_dynamic_configs(
     tree: &mut Tree,
-    stored: &BTreeMap<String, StoredConfig>,
-    layers: &[&Layer],
+    DynamicConfigs { stored, without_file }: &DynamicConfigs,
+    nodes: &[Node],
     replacements: &mut Replacements,
 ) -> Result<(), Error> {
     let is_unread = |path: &String| path.starts_with("/config/brokers/") && !stored.contains_key(path);
@@ -247,7 +241,7 @@ fn write_dynamic_configs(
         zookeeper::put(tree, &path, "{}")?;
         replacements.add(zookeeper::SOURCE, &path, "emptied: it contains no configs");
     }
-    for layer in layers {
+    for layer in nodes.iter().map(|node| &node.dynamic).chain(without_file) {
         if let Some(config) = stored.get(&layer.source) {
             zookeeper::put(tree, &layer.source, &config.write(layer))?;
             replacements.add_layer(layer);
@@ -256,8 +250,41 @@ fn write_dynamic_configs(
     Ok(())
 }
 
+/// Keeps only the settings that are allowed here, and gives the nodes addresses and directories on this machine.
+fn move_to_this_machine(nodes: &mut [Node], model: &Model, password: &str, layout: &mut Layout) {
+    for node in nodes {
+        let registration = model.brokers.get(&node.id.to_string()).and_then(|node| node.as_ref().ok());
+        node.layers().into_iter().for_each(|layer| allowed::filter(layer, password));
+        addresses::localize(node, registration.map_or(&[][..], |broker| &broker.endpoints), layout);
+    }
+}
+
+fn local_voters(controllers: &[i32], layout: &mut Layout) -> Vec<Voter> {
+    let voter = |id: &i32| Voter { id: *id, host: HOST.to_owned(), port: layout.port(*id, VOTER) };
+    controllers.iter().map(voter).collect()
+}
+
+/// Generates the files of all phases from the files and the model of the stand-ins.
+fn generate_phase_files(
+    original: &Original<'_>,
+    node_files: &[Properties],
+    model: &Model,
+    voters: Vec<Voter>,
+    layout: &Layout,
+) -> Result<Files, Error> {
+    let options = ConfigOptions {
+        controllers: voters,
+        directory: Some(format!("{}/controller-{{id}}/data", layout.home)),
+        version: original.version.to_owned(),
+        model: Some(model),
+        password_secret: original.password_secret.cloned(),
+        ..ConfigOptions::default()
+    };
+    files(node_files, &options, &Mask::default()).map_err(|error| Error::Files(error.to_string()))
+}
+
 /// Adapts logins and stores, and gives the scripts access to the brokers. Returns the generated files.
-fn secure(
+fn adapt_security(
     nodes: &mut [Node],
     tree: &mut Tree,
     password: &str,

@@ -2,6 +2,8 @@
 //!
 //! An unknown principal stays unknown for the files of the phases, so that they lack the same super users as the real ones.
 
+use std::collections::BTreeSet;
+
 use kr_kafka::properties::{Properties, login_key};
 use kr_migrate::config::principal::{ANONYMOUS, DECLARED_PRINCIPAL, NodeClient, NodeListener};
 use kr_migrate::config::rights::{ClusterAcls, allows_everyone, has_authorizer, is_super_user};
@@ -33,19 +35,13 @@ pub(super) fn transfer(
     replacements: &mut Replacements,
 ) -> Result<(), Error> {
     let generated = format!("User:{NODE_USER}");
-    let replaces_brokers = nodes.iter().any(|node| !node.is_controller && has_generated_identity(node));
-    // Planned controllers share the identity of the brokers, which need their own rights from the start. So the principals
-    // of controllers count only if no broker has the generated identity.
-    let counts = |node: &Node| if replaces_brokers { !node.is_controller } else { node.is_controller };
-    let replaced: Vec<Option<&str>> = (nodes.iter().zip(principals))
-        .filter(|(node, _)| counts(node) && has_generated_identity(node))
-        .map(|(_, principal)| principal.as_deref())
-        .collect();
-
+    let replaced = replaced_principals(nodes, principals);
     let knows_all_principals = principals.iter().all(Option::is_some);
     let acls = ClusterAcls::of(model);
-    let allowed = acls.as_ref().map(ClusterAcls::allowed_principals).unwrap_or_default();
-    let has_no_acls = acls.as_ref().is_some_and(ClusterAcls::is_empty);
+    let rights = OriginalRights {
+        allowed: acls.as_ref().map(ClusterAcls::allowed_principals).unwrap_or_default(),
+        has_no_acls: acls.as_ref().is_some_and(ClusterAcls::is_empty),
+    };
 
     let mut needs_acl = false;
     for (node, principal) in nodes.iter_mut().zip(principals) {
@@ -54,23 +50,17 @@ pub(super) fn transfer(
             continue;
         }
 
-        // A broker that works without an ACL and without the default for everyone must be a super user.
-        let is_super = |name: &str| is_super_user(&settings, name) == Some(true);
-        let must_be_super = allowed.iter().all(|name| is_super(name))
-            && !(has_no_acls && allows_everyone(&settings) == Some(true));
-        // The rights of an unknown principal (`None`) are inferred.
-        let was_super = |name: &Option<&str>| name.map_or(must_be_super, is_super);
-        let had_acl = |name: &Option<&str>| {
-            name.map_or(!allowed.is_empty(), |name| allowed.contains(name) || allowed.contains("User:*"))
-        };
-
-        if !replaced.is_empty() && replaced.iter().all(was_super) {
-            node.add_super_user(
-                &generated,
-                "also contains the generated identity, as it did the replaced ones",
-            );
-        } else if !replaced.is_empty() && !has_no_acls && !node.is_controller {
-            needs_acl |= replaced.iter().all(|name| was_super(name) || had_acl(name));
+        // The generated identity gets only a right that all the replaced principals had.
+        if !replaced.is_empty() {
+            let was_super = |name: &Option<&str>| rights.was_super_user(*name, &settings);
+            if replaced.iter().all(was_super) {
+                node.add_super_user(
+                    &generated,
+                    "also contains the generated identity, as it did the replaced ones",
+                );
+            } else if !rights.has_no_acls && !node.is_controller {
+                needs_acl |= replaced.iter().all(|name| was_super(name) || rights.had_acl(*name));
+            }
         }
 
         if principal.is_none() || (!knows_all_principals && has_generated_identity(node)) {
@@ -82,6 +72,48 @@ pub(super) fn transfer(
     }
 
     if needs_acl { zookeeper::allow_cluster_action(tree, &generated, replacements) } else { Ok(()) }
+}
+
+/// Returns the original principals that the generated identity stands for; `None` for an unknown one.
+///
+/// Planned controllers share the identity of the brokers, which need their own rights from the start. So the principals
+/// of controllers count only if no broker has the generated identity.
+fn replaced_principals<'a>(nodes: &[Node], principals: &'a [Option<String>]) -> Vec<Option<&'a str>> {
+    let mut of_brokers = Vec::new();
+    let mut of_controllers = Vec::new();
+    for (node, principal) in nodes.iter().zip(principals).filter(|(node, _)| has_generated_identity(node)) {
+        let replaced = if node.is_controller { &mut of_controllers } else { &mut of_brokers };
+        replaced.push(principal.as_deref());
+    }
+    if of_brokers.is_empty() { of_controllers } else { of_brokers }
+}
+
+/// Rights in the original cluster. Those of an unknown principal (`None`) are inferred from the fact that it works.
+struct OriginalRights<'a> {
+    /// Principals that an ACL allows `ClusterAction`.
+    allowed: BTreeSet<&'a str>,
+    /// True if the cluster resource is known to have no ACLs.
+    has_no_acls: bool,
+}
+
+impl OriginalRights<'_> {
+    fn was_super_user(&self, principal: Option<&str>, node: &Properties) -> bool {
+        let is_super = |name: &str| is_super_user(node, name) == Some(true);
+        if let Some(name) = principal {
+            return is_super(name);
+        }
+
+        // A broker that works without an ACL and without the default for everyone must be a super user.
+        let is_open_to_everyone = self.has_no_acls && allows_everyone(node) == Some(true);
+        self.allowed.iter().all(|name| is_super(name)) && !is_open_to_everyone
+    }
+
+    fn had_acl(&self, principal: Option<&str>) -> bool {
+        match principal {
+            Some(name) => self.allowed.contains(name) || self.allowed.contains("User:*"),
+            None => !self.allowed.is_empty(),
+        }
+    }
 }
 
 /// Returns true if a node authenticates to other nodes with a generated login or certificate.

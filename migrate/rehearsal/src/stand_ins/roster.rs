@@ -36,8 +36,8 @@ impl Roster {
         replacements: &mut Replacements,
     ) -> Result<Self, Error> {
         let (broker_files, controller_files) = files_by_id(files, model)?;
-        let assigned: BTreeSet<i32> = model.replicas().map(|id| id.0).collect();
-        let known: BTreeSet<i32> = assigned.iter().chain(broker_files.keys()).copied().collect();
+        let with_replicas: BTreeSet<i32> = model.replicas().map(|id| id.0).collect();
+        let known: BTreeSet<i32> = with_replicas.iter().chain(broker_files.keys()).copied().collect();
         let mut running: BTreeSet<i32> = model.brokers.keys().filter_map(|name| name.parse().ok()).collect();
         if running.is_empty() {
             running.clone_from(&known);
@@ -53,27 +53,7 @@ impl Roster {
 
         let mut nodes = Vec::new();
         for id in &running {
-            let rack = model.brokers.get(&id.to_string()).and_then(|node| node.as_ref().ok()?.rack.clone());
-            let mut file = match (broker_files.get(id), broker_files.values().next()) {
-                (Some(own), _) => layer(own),
-                (None, Some(other)) => {
-                    replacements.add(
-                        &other.name,
-                        &format!("broker {id}"),
-                        "has no file, so it uses that of another broker",
-                    );
-                    let mut file = Layer { source: format!("broker {id}"), ..layer(other) };
-                    file.values.retain(|key, _| !["broker.rack", "node.id"].contains(&key.as_str()));
-                    file
-                }
-                (None, None) => Layer { values: minimal_settings(running.len()), ..Layer::default() },
-            };
-
-            file.values.insert("broker.id".to_owned(), id.to_string());
-            if !broker_files.contains_key(id) {
-                file.values.insert("broker.id.generation.enable".to_owned(), "false".to_owned());
-                file.values.extend(rack.map(|rack| ("broker.rack".to_owned(), rack)));
-            }
+            let file = broker_file(*id, &broker_files, running.len(), model, replacements);
             nodes.push(Node { id: *id, is_controller: false, file, dynamic: Layer::default() });
         }
         if nodes.is_empty() {
@@ -90,11 +70,43 @@ impl Roster {
             file: layer(file),
             dynamic: Layer::default(),
         }));
-        Ok(Self { nodes, dead: assigned.difference(&running).copied().collect(), controllers })
+        Ok(Self { nodes, dead: with_replicas.difference(&running).copied().collect(), controllers })
     }
 }
 
 type FilesById<'a> = BTreeMap<i32, &'a Properties>;
+
+/// Returns the settings with which a broker begins: its own file, else that of another broker, else minimal ones.
+fn broker_file(
+    id: i32,
+    broker_files: &FilesById<'_>,
+    broker_count: usize,
+    model: &Model,
+    replacements: &mut Replacements,
+) -> Layer {
+    let rack = model.brokers.get(&id.to_string()).and_then(|node| node.as_ref().ok()?.rack.clone());
+    let mut file = match (broker_files.get(&id), broker_files.values().next()) {
+        (Some(own), _) => layer(own),
+        (None, Some(other)) => {
+            replacements.add(
+                &other.name,
+                &format!("broker {id}"),
+                "has no file, so it uses that of another broker",
+            );
+            let mut file = Layer { source: format!("broker {id}"), ..layer(other) };
+            file.values.retain(|key, _| !["broker.rack", "node.id"].contains(&key.as_str()));
+            file
+        }
+        (None, None) => Layer { values: minimal_settings(broker_count), ..Layer::default() },
+    };
+
+    file.values.insert("broker.id".to_owned(), id.to_string());
+    if !broker_files.contains_key(&id) {
+        file.values.insert("broker.id.generation.enable".to_owned(), "false".to_owned());
+        file.values.extend(rack.map(|rack| ("broker.rack".to_owned(), rack)));
+    }
+    file
+}
 
 /// Returns the files of the brokers and of the controllers.
 fn files_by_id<'a>(files: &'a [Properties], model: &Model) -> Result<(FilesById<'a>, FilesById<'a>), Error> {

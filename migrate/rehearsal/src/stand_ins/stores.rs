@@ -59,30 +59,36 @@ pub(super) fn adapt(
     replace_all: bool,
 ) -> Result<Vec<GeneratedFile>, Error> {
     let stores = find_stores(nodes);
-    let usable_content = |store: &Store| {
-        let content = store.read(nodes);
-        if replace_all && store.is_keystore() { None } else { content }
-    };
-    // These are the certificates of each store in DER, or `None` if the store must be replaced.
-    let contents: Vec<Option<Vec<Vec<u8>>>> = stores.iter().map(usable_content).collect();
+    let mut trusted_certificates = BTreeSet::new();
+    let mut keystores_to_replace = Vec::new();
+    let mut keeps_keystore = false;
+    let mut lacks_truststore = false;
+    for store in &stores {
+        let must_replace = replace_all && store.is_keystore();
+        match store.read(nodes) {
+            Some(certificates) if !must_replace => {
+                trusted_certificates.extend(certificates);
+                keeps_keystore |= store.is_keystore();
+            }
+            _ if store.is_keystore() => keystores_to_replace.push(store),
+            _ => lacks_truststore = true,
+        }
+    }
 
-    let keystores = || stores.iter().zip(&contents).filter(|(store, _)| store.is_keystore());
     // A keystore that stays has the host names of the cluster in its certificate.
-    if keystores().any(|(_, content)| content.is_some()) {
+    if keeps_keystore {
         nodes.iter_mut().for_each(skip_host_check);
     }
-    if keystores().any(|(_, content)| content.is_none()) {
+    if !keystores_to_replace.is_empty() {
         nodes.iter_mut().for_each(accept_generated_key);
     }
 
     let mut files = Vec::new();
-    if contents.iter().any(Option::is_none) {
-        let trusted: BTreeSet<&Vec<u8>> = contents.iter().flatten().flatten().collect();
-        let certificates = Certificates::generate(trusted.into_iter().cloned().collect())?;
+    if lacks_truststore || !keystores_to_replace.is_empty() {
+        let certificates = Certificates::generate(trusted_certificates.into_iter().collect())?;
         // Even usable truststores are replaced, so that they accept the generated key.
         let truststores = all_truststores(nodes);
-        let missing = keystores().filter(|(_, content)| content.is_none()).map(|(store, _)| store);
-        for (index, store) in missing.chain(&truststores).enumerate() {
+        for (index, store) in keystores_to_replace.into_iter().chain(&truststores).enumerate() {
             let path =
                 format!("stores/{}-{index}", if store.is_keystore() { "keystore" } else { "truststore" });
             let content = store.replace(nodes, &certificates, &format!("{home}/{path}"), password)?;
@@ -210,7 +216,7 @@ impl Store {
         path: &str,
         generated_password: &str,
     ) -> Result<Option<Vec<u8>>, Error> {
-        let (change, texts) = if self.is_keystore() {
+        let (reason, pem_texts) = if self.is_keystore() {
             (
                 "generated: the keystore cannot be used here",
                 vec![certificates.key_pem(), certificates.chain_pem()],
@@ -228,26 +234,24 @@ impl Store {
         let has_key_password = self.is_keystore() && self.get(nodes, KEY_PASSWORD).is_some();
         let key = |name: &str| format!("{}{name}", self.prefix);
 
-        if has_key_password && (is_inline || format == "PEM") {
+        // The generated key is not encrypted in PEM. In a binary store, it has the password of the store.
+        let is_pem = is_inline || format == "PEM";
+        if has_key_password && is_pem {
             self.remove_key_password(&mut nodes[self.node]);
         }
 
-        // A new password for all listeners would reach those with a PEM store, which Kafka rejects.
-        let password_prefixes = match self.get(nodes, self.keys.password) {
-            Some(_) => BTreeSet::new(),
-            None if self.prefix.is_empty() => self.inheriting_listeners(nodes),
-            None => [self.prefix.clone()].into(),
-        };
-
+        let password_prefixes = self.prefixes_without_password(nodes);
         let layer = self.layer(nodes);
         if is_inline {
-            self.keys.inline.iter().zip(&texts).for_each(|(name, text)| layer.set(&key(name), text, change));
+            for (name, text) in self.keys.inline.iter().zip(&pem_texts) {
+                layer.set(&key(name), text, reason);
+            }
             return Ok(None);
         }
 
-        layer.set(&key(self.keys.location), path, change);
-        if format == "PEM" {
-            return Ok(Some(texts.concat().into_bytes()));
+        layer.set(&key(self.keys.location), path, reason);
+        if is_pem {
+            return Ok(Some(pem_texts.concat().into_bytes()));
         }
 
         if !["JKS", "PKCS12"].contains(&format.as_str()) {
@@ -270,6 +274,16 @@ impl Store {
             certificates.truststore(&password)
         };
         content.map(Some)
+    }
+
+    /// Returns the prefixes of the listeners that need a password for this store, because none is configured.
+    fn prefixes_without_password(&self, nodes: &[Node]) -> BTreeSet<String> {
+        match self.get(nodes, self.keys.password) {
+            Some(_) => BTreeSet::new(),
+            // A password without a prefix would also reach listeners with a PEM store, which Kafka rejects.
+            None if self.prefix.is_empty() => self.inheriting_listeners(nodes),
+            None => [self.prefix.clone()].into(),
+        }
     }
 }
 

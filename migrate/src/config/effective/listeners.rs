@@ -58,6 +58,7 @@ pub fn listener_changes(before: &EffectiveConfig, after: &EffectiveConfig) -> Ve
         let prefix = listener_prefix(listener);
         for (key, _) in before.entries().filter(|(key, _)| is_listener_setting(key)) {
             let name = key.strip_prefix(&prefix).unwrap_or(key);
+            // A general key does not apply if one with the prefix of this listener overrides it.
             let applies_to_listener = before.listener_key(listener, name) == key;
             if !applies_to_listener
                 || !is_used(before, listener, key, name)
@@ -68,18 +69,15 @@ pub fn listener_changes(before: &EffectiveConfig, after: &EffectiveConfig) -> Ve
 
             let key_after = after.listener_key(listener, name);
             let is_missing = after.get(&key_after).is_none();
+            let is_login = name.ends_with(".sasl.jaas.config");
             let effect = match is_same(before.get(key), after.or_default(&key_after)) {
-                Some(true) => continue,
-                None => ListenerEffect::Unknown,
-                Some(false) if is_store_setting(name) => match store_effect(before, after, listener, name) {
-                    Some(effect) => effect,
-                    None => continue,
-                },
-                Some(false) if is_missing && name.ends_with(".sasl.jaas.config") => {
-                    ListenerEffect::FailsToStart
-                }
-                Some(false) => ListenerEffect::KeepsOtherValue,
+                Some(true) => None,
+                None => Some(ListenerEffect::Unknown),
+                Some(false) if is_store_setting(name) => store_effect(before, after, listener, name),
+                Some(false) if is_missing && is_login => Some(ListenerEffect::FailsToStart),
+                Some(false) => Some(ListenerEffect::KeepsOtherValue),
             };
+            let Some(effect) = effect else { continue };
 
             // A key without a prefix applies to several listeners, but is reported once.
             if found.iter().all(|change| change.key != key) {

@@ -54,29 +54,7 @@ fn thread_pools(old: &Properties, new: &Properties) -> Vec<Violation> {
 /// Returns the changes of listeners that KRaft rejects at runtime: other advertised addresses, another security
 /// protocol, and a keystore or truststore that is new.
 fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
-    let mut found = Vec::new();
-    let address_key = |node: &Properties| {
-        if node.get("advertised.listeners").is_some() { "advertised.listeners" } else { "listeners" }
-    };
-    let advertised = |node: &Properties| -> BTreeSet<String> {
-        let listeners = node.advertised_listeners().into_iter();
-        listeners.map(|own| format!("{}://{}:{}", own.name.to_uppercase(), own.host, own.port)).collect()
-    };
-
-    let before = advertised(old);
-    let after = advertised(new);
-    if before != after && !old.is_unresolved(address_key(old)) && !new.is_unresolved(address_key(new)) {
-        let only_in =
-            |one: &BTreeSet<String>, other| one.difference(other).cloned().collect::<Vec<_>>().join(",");
-        let added = only_in(&after, &before);
-        let why = if added.is_empty() {
-            format!("removes {}", only_in(&before, &after))
-        } else {
-            format!("advertises {added}")
-        };
-        found.push(Violation::of(address_key(new), format!("{why}, which KRaft allows only in the file")));
-    }
-
+    let mut found = Vec::from_iter(changed_addresses(old, new));
     for listener in kept_listeners(old, new) {
         if let (Some(before), Some(after)) = (old.protocol(listener), new.protocol(listener))
             && before != after
@@ -102,6 +80,35 @@ fn listeners(old: &Properties, new: &Properties) -> Vec<Violation> {
         }
     }
     found
+}
+
+/// Describes a change of the advertised addresses, unless a placeholder hides them.
+fn changed_addresses(old: &Properties, new: &Properties) -> Option<Violation> {
+    let address_key = |node: &Properties| {
+        if node.get("advertised.listeners").is_some() { "advertised.listeners" } else { "listeners" }
+    };
+    let advertised = |node: &Properties| -> BTreeSet<String> {
+        let listeners = node.advertised_listeners().into_iter();
+        listeners
+            .map(|listener| format!("{}://{}:{}", listener.name.to_uppercase(), listener.host, listener.port))
+            .collect()
+    };
+
+    let before = advertised(old);
+    let after = advertised(new);
+    if before == after || old.is_unresolved(address_key(old)) || new.is_unresolved(address_key(new)) {
+        return None;
+    }
+
+    let only_in =
+        |one: &BTreeSet<String>, other| one.difference(other).cloned().collect::<Vec<_>>().join(",");
+    let added = only_in(&after, &before);
+    let why = if added.is_empty() {
+        format!("removes {}", only_in(&before, &after))
+    } else {
+        format!("advertises {added}")
+    };
+    Some(Violation::of(address_key(new), format!("{why}, which KRaft allows only in the file")))
 }
 
 /// Returns the names of the listeners that both settings have.

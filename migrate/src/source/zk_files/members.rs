@@ -47,7 +47,7 @@ impl Members {
     /// # Errors
     /// Returns the error of the first server if no server has a readable tree.
     pub fn load(&self) -> Result<(&Path, Loaded), ZkFilesError> {
-        let mut newest: Option<(&Path, Loaded)> = None;
+        let mut newest: Option<ServerTree<'_>> = None;
         let mut first_error = None;
         let mut notes = Vec::new();
         // Notes about trees that were the newest until a later server replaced them.
@@ -62,21 +62,21 @@ impl Members {
                 }
             };
 
-            if let Some(newest @ (_, newest_loaded)) = &newest
-                && loaded.zxid <= newest_loaded.zxid
-            {
-                notes.extend(compare(newest, (path, &loaded)));
-                continue;
-            }
-
-            let newer = (path.as_path(), loaded);
-            if let Some((older_path, older)) = &newest {
-                replaced_notes.extend(compare(&newer, (older_path, older)));
-            }
-            newest = Some(newer);
+            let current = ServerTree { path, loaded };
+            newest = Some(match newest {
+                None => current,
+                Some(previous) if current.loaded.zxid > previous.loaded.zxid => {
+                    replaced_notes.extend(compare(&current, &previous));
+                    current
+                }
+                Some(previous) => {
+                    notes.extend(compare(&previous, &current));
+                    previous
+                }
+            });
         }
 
-        let Some((path, mut loaded)) = newest else {
+        let Some(ServerTree { path, mut loaded }) = newest else {
             return Err(first_error.expect("at least one directory was read, and all failed"));
         };
         loaded.notes.extend(notes);
@@ -85,25 +85,31 @@ impl Members {
     }
 }
 
+/// Tree of one server, with its directory.
+struct ServerTree<'a> {
+    path: &'a Path,
+    loaded: Loaded,
+}
+
 /// Returns notes about how an older tree differs from the newest one.
-fn compare(newest: &(&Path, Loaded), (path, older): (&Path, &Loaded)) -> Vec<String> {
+fn compare(newest: &ServerTree<'_>, ServerTree { path, loaded: older }: &ServerTree<'_>) -> Vec<String> {
     let mut notes = Vec::new();
-    if older.zxid < newest.1.zxid {
+    if older.zxid < newest.loaded.zxid {
         notes.push(format!(
             "{} ends at zxid 0x{:x}, before {} at 0x{:x}",
             path.display(),
             older.zxid,
-            newest.0.display(),
-            newest.1.zxid,
+            newest.path.display(),
+            newest.loaded.zxid,
         ));
     }
-    let differing = contradictions(&newest.1.tree, &older.tree, older.zxid);
+    let differing = contradictions(&newest.loaded.tree, &older.tree, older.zxid);
     if !differing.is_empty() {
         let more = if differing.len() > SHOWN { ", ..." } else { "" };
         notes.push(format!(
             "{} and {} differ in {} nodes, so one of these servers is damaged: {}{more}",
             path.display(),
-            newest.0.display(),
+            newest.path.display(),
             differing.len(),
             differing[..differing.len().min(SHOWN)].join(", "),
         ));

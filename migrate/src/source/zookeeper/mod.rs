@@ -203,9 +203,10 @@ impl ZooKeeper {
         part: Option<PhaseNodes>,
         mut observe: impl FnMut(Progress),
     ) -> Result<Reading, ZooKeeperError> {
-        // A session from an earlier call may have ended in the meantime.
+        // A session from an earlier call may have ended in the meantime, so it does not use up the try of a server.
         let mut tries_left = self.options.servers.len() + usize::from(self.session.is_some());
-        // Reading only a part is quick. Between two calls, events for the open session would accumulate on the server.
+        // A part is read without a watch: that is quick, and between two calls the events for the open session would
+        // accumulate on the server.
         let mut can_watch = part.is_none();
         loop {
             let chroot = self.options.chroot.clone();
@@ -218,7 +219,7 @@ impl ZooKeeper {
 
             match read {
                 Ok(Some(reading)) => return Ok(reading),
-                // Servers before 3.6 close the connection when they receive a request for a recursive watch.
+                // The server lacks recursive watches (before 3.6), and closes the connection after such a request.
                 Ok(None) => can_watch = false,
                 Err(error) => {
                     tries_left -= 1;
@@ -285,6 +286,39 @@ async fn read(
         }
     }
 
+    let ZxidRange { first: first_zxid, last: zxid } =
+        exchange(session, chroot, in_flight, &mut walk, began, observe).await?;
+
+    let left_out = walk.left_out.iter().cloned().collect();
+    let (tree, is_settled) = walk.finish();
+    Ok(Some(Reading {
+        tree,
+        server: session.address().clone(),
+        first_zxid,
+        zxid,
+        // Without a watch, only an unchanged zxid proves that nothing changed during the read.
+        is_consistent: is_settled && (is_watching || first_zxid == zxid),
+        left_out,
+        took: began.elapsed(),
+    }))
+}
+
+/// Zxids of the first and of the last response.
+struct ZxidRange {
+    first: i64,
+    last: i64,
+}
+
+/// Sends the requests of a walk and passes it the responses and watch events, until it has nothing more to ask. The
+/// timeout for the first response counts from `began`.
+async fn exchange(
+    session: &mut Session,
+    chroot: &str,
+    in_flight: usize,
+    walk: &mut Walk,
+    began: Instant,
+    observe: &mut impl FnMut(Progress),
+) -> Result<ZxidRange, ZooKeeperError> {
     let mut pending: VecDeque<(i32, Question)> = VecDeque::with_capacity(in_flight);
     let mut first_zxid = None;
     let mut zxid = 0;
@@ -298,20 +332,21 @@ async fn read(
     loop {
         // Requests are sent in groups, so that one packet contains several.
         if pending.len() <= in_flight / 2 {
-            ask_more(session, chroot, &mut walk, &mut pending, in_flight);
+            ask_more(session, chroot, walk, &mut pending, in_flight);
             session.flush().await?;
         }
         observe(Progress { nodes: walk.nodes(), in_flight: pending.len() });
         if pending.is_empty() {
-            let has_changed_nodes = walk.again();
-            if has_changed_nodes {
+            let has_another_round = walk.again();
+            if has_another_round {
                 continue;
             }
             break;
         }
 
         let packet = session.receive().await?;
-        if packet.xid == packet::EVENT {
+        let is_watch_event = packet.xid == packet::EVENT;
+        if is_watch_event {
             let path = packet.event().map_err(|source| session.malformed(source))?;
             if let Some(path) = relative(chroot, &path) {
                 walk.changed(path).map_err(|source| failed(session.address(), source))?;
@@ -321,6 +356,7 @@ async fn read(
             continue;
         }
 
+        // The server responds in the order of the requests.
         let (xid, question) = pending.pop_front().expect("a request is pending");
         if packet.xid != xid {
             return Err(session.out_of_order(packet.xid));
@@ -331,19 +367,7 @@ async fn read(
         walk.take(question, &packet).map_err(|source| failed(session.address(), source))?;
     }
 
-    let first_zxid = first_zxid.unwrap_or(zxid);
-    let left_out = walk.left_out.iter().cloned().collect();
-    let (tree, is_settled) = walk.finish();
-    Ok(Some(Reading {
-        tree,
-        server: session.address().clone(),
-        first_zxid,
-        zxid,
-        // Without a watch, only an unchanged zxid proves that nothing changed during the read.
-        is_consistent: is_settled && (is_watching || first_zxid == zxid),
-        left_out,
-        took: began.elapsed(),
-    }))
+    Ok(ZxidRange { first: first_zxid.unwrap_or(zxid), last: zxid })
 }
 
 /// Sends requests until the limit of concurrent requests is reached.
