@@ -13,7 +13,7 @@ use kr_records::schemas::{Fields, RecordDecoder};
 use kr_wire::batch::Batch;
 use kr_wire::compression::Codec;
 
-use crate::batch::{CopyBatch, Packer, SourceBatch, end_of};
+use crate::batch::{CopyBatch, Packer, Run, SourceBatch, end_of};
 use crate::schemas::{SchemaCopy, StrayIds};
 use crate::tombstones::MissedTombstones;
 
@@ -58,6 +58,17 @@ pub(crate) struct Converter {
     pub purpose: Purpose,
 }
 
+/// State of one call of [`Converter::convert`].
+struct Conversion<'a> {
+    partition: &'a TopicPartition,
+    /// Source offsets to copy.
+    range: &'a Range<i64>,
+    packer: Packer,
+    adds_tombstones: bool,
+    /// Offset from which the next tombstones may be added.
+    first_free_offset: i64,
+}
+
 impl Converter {
     /// Returns the selected records of the batches whose offsets are in the range. The batches cover all of it.
     ///
@@ -70,77 +81,99 @@ impl Converter {
         batches: &[SourceBatch],
     ) -> Result<Vec<CopyBatch>, OpsError> {
         let is_comparing = self.purpose == Purpose::Compare;
-        let mut packer = Packer::with_codec(if is_comparing { Some(Codec::None) } else { self.codec });
-        self.stray_ids.iter_mut().for_each(|ids| ids.examine(partition, batches, is_comparing));
+        let packer = Packer::with_codec(if is_comparing { Some(Codec::None) } else { self.codec });
+        if let Some(stray_ids) = &mut self.stray_ids {
+            stray_ids.examine(partition, batches, is_comparing);
+        }
+
         let must_examine_records =
             self.filter.is_some() || self.schemas.is_some() || self.only.contains_key(partition);
         let adds_tombstones =
             !is_comparing && self.missed_tombstones.get(partition).is_some_and(|missed| missed.count() > 0);
-        let mut first_free_offset = range.start;
+        let mut conversion =
+            Conversion { partition, range, packer, adds_tombstones, first_free_offset: range.start };
 
+        let is_only_batch = batches.len() == 1;
         for batch in batches {
             // The batch can be copied whole, unless one of its records turns out to be dropped or changed.
             let reusable = batch.unchanged().filter(|(whole, runs)| {
-                !adds_tombstones
-                    && range.contains(&runs[0].0)
-                    && end_of(runs) <= range.end
-                    && self.keeps(whole, batches.len() == 1)
+                let is_in_range = range.contains(&runs[0].0) && end_of(runs) <= range.end;
+                !adds_tombstones && is_in_range && self.keeps(whole, is_only_batch)
             });
-            if !must_examine_records && let Some((whole, runs)) = reusable {
-                packer.push_batch(&whole, runs);
-                continue;
-            }
-
-            if packer.announce(&batch.stored) {
-                // The producer shares this thread.
-                tokio::task::yield_now().await;
-            }
-            let open = batch.stored.open()?;
-            if let Some(schemas) = &mut self.schemas {
-                schemas.find_numbers(partition, &open).await?;
-            }
-
-            // The records of a reusable batch are held back until it is known whether it must be rebuilt.
-            let mut held_back = Vec::new();
-            let mut is_changed = false;
-            for record in batch.records(&open) {
-                let record = record?;
-                let is_listed = self.only.get(partition).is_none_or(|only| only.contains(&record.offset.0));
-                if !is_listed || !range.contains(&record.offset.0) || !self.selects(&record).await? {
-                    is_changed = true;
-                    continue;
-                }
-
-                let ids = match &mut self.schemas {
-                    Some(schemas) => schemas.new_ids(&record, !is_comparing).await?,
-                    None => Fields::default(),
-                };
-                is_changed |= ids.key.is_some() || ids.value.is_some();
-                if adds_tombstones {
-                    self.add_tombstones(partition, first_free_offset..record.offset.0, &mut packer);
-                    first_free_offset = record.offset.0 + 1;
-                }
-                match reusable {
-                    Some(_) => held_back.push((record, ids)),
-                    None => packer.push(&record, ids),
-                }
-            }
-
             match reusable {
-                Some((whole, runs)) if !is_changed => packer.push_batch(&whole, runs),
-                _ => held_back.iter().for_each(|(record, ids)| packer.push(record, *ids)),
+                Some((whole, runs)) if !must_examine_records => conversion.packer.push_batch(&whole, runs),
+                _ => self.convert_records(&mut conversion, batch, reusable).await?,
             }
         }
 
         if adds_tombstones {
-            self.add_tombstones(partition, first_free_offset..range.end, &mut packer);
+            self.add_tombstones_before(range.end, &mut conversion);
         }
-        Ok(packer.finish())
+        Ok(conversion.packer.finish())
     }
 
-    fn add_tombstones(&mut self, partition: &TopicPartition, free_offsets: Range<i64>, packer: &mut Packer) {
-        if let Some(missed) = self.missed_tombstones.get_mut(partition) {
-            missed.fill(free_offsets, packer);
+    /// Packs the selected records of a batch with their new schema ids. If no record is dropped or changed, packs the
+    /// `reusable` form of the batch instead.
+    async fn convert_records(
+        &mut self,
+        conversion: &mut Conversion<'_>,
+        batch: &SourceBatch,
+        reusable: Option<(Batch<'_>, Vec<Run>)>,
+    ) -> Result<(), OpsError> {
+        let has_completed_batch = conversion.packer.announce(&batch.stored);
+        if has_completed_batch {
+            // The producer shares this thread.
+            tokio::task::yield_now().await;
+        }
+        let open = batch.stored.open()?;
+        if let Some(schemas) = &mut self.schemas {
+            schemas.find_numbers(conversion.partition, &open).await?;
+        }
+
+        // The records of a reusable batch are held back until it is known whether it must be rebuilt.
+        let mut held_back = Vec::new();
+        let mut is_changed = false;
+        let registers_schemas = self.purpose != Purpose::Compare;
+        for record in batch.records(&open) {
+            let record = record?;
+            if !self.selects_offset(conversion, record.offset.0) || !self.selects(&record).await? {
+                is_changed = true;
+                continue;
+            }
+
+            let new_ids = match &mut self.schemas {
+                Some(schemas) => schemas.new_ids(&record, registers_schemas).await?,
+                None => Fields::default(),
+            };
+            is_changed |= new_ids.key.is_some() || new_ids.value.is_some();
+
+            if conversion.adds_tombstones {
+                self.add_tombstones_before(record.offset.0, conversion);
+                conversion.first_free_offset = record.offset.0 + 1;
+            }
+            match reusable {
+                Some(_) => held_back.push((record, new_ids)),
+                None => conversion.packer.push(&record, new_ids),
+            }
+        }
+
+        match reusable {
+            Some((whole, runs)) if !is_changed => conversion.packer.push_batch(&whole, runs),
+            _ => held_back.iter().for_each(|(record, ids)| conversion.packer.push(record, *ids)),
+        }
+        Ok(())
+    }
+
+    /// Returns true if an offset is in the range, and in the partition's list of offsets if it has one.
+    fn selects_offset(&self, conversion: &Conversion<'_>, offset: i64) -> bool {
+        let is_listed = self.only.get(conversion.partition).is_none_or(|only| only.contains(&offset));
+        is_listed && conversion.range.contains(&offset)
+    }
+
+    /// Adds missed tombstones at the free offsets before `end`.
+    fn add_tombstones_before(&mut self, end: i64, conversion: &mut Conversion<'_>) {
+        if let Some(missed) = self.missed_tombstones.get_mut(conversion.partition) {
+            missed.fill(conversion.first_free_offset..end, &mut conversion.packer);
         }
     }
 

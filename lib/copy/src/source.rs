@@ -186,6 +186,7 @@ impl Source {
     /// Returns the groups that have members.
     async fn read_groups(&mut self, client: &Client) -> Result<Vec<String>, OpsError> {
         let choice = &self.selection.groups;
+        // A named group counts as a classic one, unless the listing below has its type.
         let mut types: BTreeMap<String, GroupType> = match choice {
             GroupChoice::Named(ids) if ids.is_empty() => return Ok(Vec::new()),
             GroupChoice::Named(ids) => ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect(),
@@ -210,7 +211,16 @@ impl Source {
             types.insert(group.id.clone(), group_type_of(group.group_type.as_deref()));
         }
 
-        for (id, offsets) in client.offsets_of_groups(&types).await {
+        self.read_committed_offsets(client, &types).await;
+
+        let has_members = |state: &str| !["Empty", "Dead"].contains(&state);
+        listed.retain(|group| group.state.as_deref().is_some_and(has_members));
+        Ok(listed.into_iter().map(|group| group.id).collect())
+    }
+
+    /// Adds the committed offsets of these groups to the contents, and notes those that cannot be read as failures.
+    async fn read_committed_offsets(&mut self, client: &Client, types: &BTreeMap<String, GroupType>) {
+        for (id, offsets) in client.offsets_of_groups(types).await {
             let offsets = match offsets {
                 Ok(offsets) => offsets,
                 Err(error) => {
@@ -227,10 +237,6 @@ impl Source {
             let is_share_group = types.get(&id) == Some(&GroupType::Share);
             self.contents.groups.insert(id, SourceGroup { is_share_group, offsets: offsets.collect() });
         }
-
-        listed
-            .retain(|group| group.state.as_deref().is_some_and(|state| !["Empty", "Dead"].contains(&state)));
-        Ok(listed.into_iter().map(|group| group.id).collect())
     }
 
     /// Returns the plans for reading the selected partitions.

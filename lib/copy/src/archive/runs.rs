@@ -14,7 +14,7 @@ use super::frame::{EndMark, Frame};
 use super::read::{Archive, SALVAGE_HINT};
 use crate::affected::Affected;
 use crate::batch::{CopyBatch, Piece};
-use crate::contents::{Contents, Ranges, TopicState, partition_of};
+use crate::contents::{Contents, Ranges, SourceTopic, TopicState, partition_of};
 use crate::losses::{gap, is_purged, parse_gap};
 use crate::schemas::StoredSchema;
 
@@ -81,62 +81,60 @@ impl History {
     fn add_gap(&mut self, partition: TopicPartition, offsets: &Range<i64>) {
         self.gaps.entry(partition).or_default().insert(offsets.start, offsets.end);
     }
+
+    /// Notes the topics, planned ends and subjects of a new run.
+    fn start_run(&mut self, contents: &Contents) {
+        self.runs += 1;
+        self.topics = contents.topics.keys().cloned().collect();
+        for (partition, range) in contents.ranges() {
+            self.planned_ends.insert(partition, range.end);
+        }
+
+        let subjects_of = |topic: &String| RecordField::BOTH.map(|field| field.subject(topic));
+        self.subjects = contents.topics.keys().flat_map(subjects_of).collect();
+        self.schemas.clear();
+    }
 }
 
 impl Archive {
     /// Adds a frame that ends at a position, or returns the reason why it is invalid.
     pub(super) fn add(&mut self, frame: Frame, end: u64) -> Result<(), &'static str> {
-        let history = &mut self.history;
         match frame {
             // Contents without topics only report gaps. Those with topics start a run.
             Frame::Contents(contents) if contents.topics.is_empty() => {
                 for (topic, index, offsets) in contents.gaps {
                     let partition = partition_of(&topic, index);
-                    history.add_gap(partition.clone(), &offsets);
-                    history.unreported_gaps.push((partition, offsets));
+                    self.history.add_gap(partition.clone(), &offsets);
+                    self.history.unreported_gaps.push((partition, offsets));
                 }
             }
             Frame::Contents(contents) => {
-                for topic in contents.topics.values() {
-                    let is_valid = |(index, range): (&i32, &Range<i64>)| {
-                        (0..topic.partitions).contains(index) && range.start >= 0
-                    };
-                    if topic.partitions > PARTITIONS_MAX || !topic.offsets.iter().all(is_valid) {
-                        return Err("a topic has invalid or too many partitions");
-                    }
+                if !contents.topics.values().all(has_valid_partitions) {
+                    return Err("a topic has invalid or too many partitions");
                 }
-
                 self.rename_replaced_topics(&contents);
-                let history = &mut self.history;
-                history.runs += 1;
-                history.topics = contents.topics.keys().cloned().collect();
-                history
-                    .planned_ends
-                    .extend(contents.ranges().into_iter().map(|(partition, range)| (partition, range.end)));
-                history.subjects = contents
-                    .topics
-                    .keys()
-                    .flat_map(|name| RecordField::BOTH.map(|field| field.subject(name)))
-                    .collect();
-                history.schemas.clear();
+                self.history.start_run(&contents);
                 self.add_run(contents);
             }
-            Frame::Schema(schema) => {
-                let index = self
-                    .schemas
-                    .iter()
-                    .position(|known| known.is_same(&schema))
-                    .unwrap_or(self.schemas.len());
-                history.schemas.insert(index);
-                match self.schemas.get_mut(index) {
-                    Some(known) => *known = schema,
-                    None => self.schemas.push(schema),
-                }
-            }
+            Frame::Schema(schema) => self.add_schema(schema),
             Frame::Records(piece) => self.add_records(piece)?,
             Frame::End(mark) => self.end_run(mark, end),
         }
         Ok(())
+    }
+
+    /// Adds a schema of the current run. It replaces the same schema of an earlier run.
+    fn add_schema(&mut self, schema: StoredSchema) {
+        match self.schemas.iter().position(|known| known.is_same(&schema)) {
+            Some(index) => {
+                self.history.schemas.insert(index);
+                self.schemas[index] = schema;
+            }
+            None => {
+                self.history.schemas.insert(self.schemas.len());
+                self.schemas.push(schema);
+            }
+        }
     }
 
     /// Adds an end mark that ends at a position.
@@ -225,21 +223,10 @@ impl Archive {
         }
 
         for (name, mut topic) in topics {
-            // A new partition starts with an empty range, and a known one keeps its earlier range.
+            // The ranges start empty, and grow with the frames of records.
             topic.offsets.values_mut().for_each(|range| range.end = range.start);
             if let Some(earlier) = self.contents.topics.remove(&name) {
-                topic.hidden_offsets.extend(
-                    earlier
-                        .hidden_offsets
-                        .into_iter()
-                        .filter(|(index, _)| !topic.offsets.contains_key(index)),
-                );
-                topic.offsets.extend(earlier.offsets);
-                for (index, epoch) in earlier.leader_epochs {
-                    topic.leader_epochs.entry(index).or_insert(epoch);
-                }
-                topic.oldest_timestamp =
-                    topic.oldest_timestamp.into_iter().chain(earlier.oldest_timestamp).min();
+                merge_earlier_runs(&mut topic, earlier);
             }
             self.contents.topics.insert(name, topic);
         }
@@ -315,6 +302,27 @@ impl Archive {
         };
         failures.chain(differences).map(incomplete).chain(self.gaps(&ranges)).collect()
     }
+}
+
+fn has_valid_partitions(topic: &SourceTopic) -> bool {
+    let is_valid =
+        |(index, range): (&i32, &Range<i64>)| (0..topic.partitions).contains(index) && range.start >= 0;
+    topic.partitions <= PARTITIONS_MAX && topic.offsets.iter().all(is_valid)
+}
+
+/// Adds what earlier runs have stored of a topic to its description in a new run. Their partitions keep their ranges.
+fn merge_earlier_runs(topic: &mut SourceTopic, earlier: SourceTopic) {
+    for (index, count) in earlier.hidden_offsets {
+        let is_in_new_run = topic.offsets.contains_key(&index);
+        if !is_in_new_run {
+            topic.hidden_offsets.insert(index, count);
+        }
+    }
+    topic.offsets.extend(earlier.offsets);
+    for (index, epoch) in earlier.leader_epochs {
+        topic.leader_epochs.entry(index).or_insert(epoch);
+    }
+    topic.oldest_timestamp = topic.oldest_timestamp.into_iter().chain(earlier.oldest_timestamp).min();
 }
 
 fn overlap(a: &Range<i64>, b: &Range<i64>) -> bool {

@@ -18,7 +18,7 @@ mod rules;
 mod tests;
 
 pub(crate) use comparison::Comparison;
-pub(crate) use digests::{DigestStore, PartitionDigests};
+pub(crate) use digests::{DigestList, DigestStore, PartitionDigests};
 pub(crate) use pairing::Pairing;
 pub(crate) use read::{DigestLists, read_source, read_target};
 pub(crate) use rules::Rules;

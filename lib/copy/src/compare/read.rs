@@ -25,8 +25,8 @@ pub(crate) type DigestLists = BTreeMap<TopicPartition, DigestList>;
 /// Test of the partition, the producer and the offset of a record, which is true if this copy has written it.
 type IsOwn<'a> = &'a dyn Fn(&TopicPartition, Option<ProducerId>, i64) -> bool;
 
-/// Reads all records of a reader, and stores their digests. A partition that is in `targets` is read only a little
-/// beyond the last record there. Failed partitions are missing in the result.
+/// Reads the records of a reader, and stores their digests. A partition that is in `targets` is read only a little
+/// beyond the original of the target's last record. Failed partitions are missing in the result.
 pub(crate) async fn read_source(
     mut reader: Reader<'_>,
     targets: &DigestLists,
@@ -38,7 +38,7 @@ pub(crate) async fn read_source(
     for (partition, start) in &reader.starts {
         lists.insert(partition.clone(), DigestList::starting_at(*start));
     }
-    let mut past_target = BTreeSet::new();
+    let mut found_last_original = BTreeSet::new();
 
     tally.begin_progress("comparing", &reader.ranges);
     while let Some(step) = reader.next().await {
@@ -55,15 +55,10 @@ pub(crate) async fn read_source(
         store.append(list, &digests)?;
 
         let Some(target) = targets.get(&partition) else { continue };
-        let Some(last_copy) = target.last else { continue };
-        let is_original =
-            |digest: &Digest| digest.content == last_copy.content && digest.timestamp == last_copy.timestamp;
-        if digests.iter().any(is_original) {
-            past_target.insert(partition.clone());
+        if has_original_of_last_record(&digests, target) {
+            found_last_original.insert(partition.clone());
         }
-        // Records of one millisecond can be equal, so all of them are needed.
-        let is_later = list.last.is_some_and(|last| last.timestamp != last_copy.timestamp);
-        if past_target.contains(&partition) && list.count > target.count && is_later {
+        if found_last_original.contains(&partition) && extends_beyond(list, target) {
             reader.stop(&partition);
         }
     }
@@ -71,6 +66,24 @@ pub(crate) async fn read_source(
 
     lists.retain(|partition, _| !tally.failed.contains(partition));
     Ok(lists)
+}
+
+/// Returns true if one of the source's digests has the content and the timestamp of the target's last record.
+fn has_original_of_last_record(source: &[Digest], target: &DigestList) -> bool {
+    let Some(last) = target.last else { return false };
+    source.iter().any(|digest| digest.content == last.content && digest.timestamp == last.timestamp)
+}
+
+/// Returns true if enough of the source has been read, once the original of the target's last record is among it.
+fn extends_beyond(source: &DigestList, target: &DigestList) -> bool {
+    let Some(last_read) = source.last else { return false };
+    let Some(last_copy) = target.last else { return false };
+
+    // The comparison must see a record that the target lacks, to know that something is left to copy.
+    let has_more_records = source.count > target.count;
+    // Records of one millisecond can be equal, so any of them may be the original. All of them must be read.
+    let has_left_millisecond = last_read.timestamp != last_copy.timestamp;
+    has_more_records && has_left_millisecond
 }
 
 fn source_digests(piece: Piece) -> Result<Vec<Digest>, Error> {

@@ -32,8 +32,10 @@ const UNKNOWN_IDS_MAX: usize = 100;
 #[derive(Debug)]
 enum IdMeaning {
     Unknown,
-    /// Index of the schema, and the schema itself if the data must be checked against it.
-    Known(usize, Option<Arc<Schema>>),
+    /// Index of a schema in the subject of the field.
+    OfOwnSubject(usize),
+    /// Index of any other schema, and the schema itself, against which the data must be checked.
+    OfOtherSubject(usize, Arc<Schema>),
 }
 
 /// Ids that were seen in a field of a topic.
@@ -96,51 +98,64 @@ impl SchemaCopy {
     ) -> Result<Fields<Option<SchemaId>>, OpsError> {
         let mut new = Fields::<Option<SchemaId>>::default();
         for field in RecordField::BOTH {
-            let Some(frame) = field.frame(record) else { continue };
-            // `get_mut` comes first, because `entry` would clone the name for each record.
-            let seen = match self.topics.get_mut(record.topic) {
-                Some(seen) => &mut seen[field],
-                None => &mut self.topics.entry(Arc::clone(record.topic)).or_default()[field],
-            };
-
-            // In a field with 64-bit numbers, eight bytes have an id only if it belongs to the subject of the field.
-            let could_be_number = may_be_number(record, field);
-            let is_of_own_subject =
-                |seen: &FieldIds| matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(_, None)));
-            if could_be_number
-                && seen.has_numbers
-                && !is_of_own_subject(seen)
-                && self.source.index_in(&field.subject(record.topic), frame.id).is_none()
-            {
-                continue;
+            if let Some(frame) = field.frame(record) {
+                new[field] = self.new_id(record, field, &frame, registers).await?;
             }
-
-            seen.resolve(&mut self.source, (record.topic, field), frame.id).await?;
-            // Without a target registry, resolving the id is all that is needed.
-            let Some(target) = &mut self.target else {
-                let is_known = matches!(seen.meanings.get(&frame.id), Some(IdMeaning::Known(..)));
-                seen.unchanged += u64::from(registers && !is_known);
-                continue;
-            };
-            let Some(index) = seen.index_of(&frame, &mut self.decoded) else {
-                seen.unchanged += u64::from(registers);
-                continue;
-            };
-
-            if self.source.stored[index].is_deleted() {
-                Box::pin(target.look_up_deleted(&self.source, index, &field.subject(record.topic))).await?;
-            }
-            let id = target.id_of(&self.source, index, frame.id, registers).await?;
-            if id == frame.id {
-                continue;
-            }
-            if field == RecordField::Key && !frame.is_in_header() && !target.rewrites_keys {
-                return Err(changed_keys(record.topic, frame.id));
-            }
-            seen.has_changed_numbers |= could_be_number && !is_of_own_subject(seen);
-            new[field] = Some(id);
         }
         Ok(new)
+    }
+
+    /// Returns the id that the frame of a key or value gets in the target, or `None` if it stays as it is. If `registers` is
+    /// true, a missing schema is registered, and an id without a schema is counted for a warning.
+    async fn new_id(
+        &mut self,
+        record: &RecordRef<'_>,
+        field: RecordField,
+        frame: &Frame<'_>,
+        registers: bool,
+    ) -> Result<Option<SchemaId>, OpsError> {
+        // `get_mut` comes first, because `entry` would clone the name for each record.
+        let field_ids = match self.topics.get_mut(record.topic) {
+            Some(fields) => &mut fields[field],
+            None => &mut self.topics.entry(Arc::clone(record.topic)).or_default()[field],
+        };
+
+        // In a field with 64-bit numbers, eight bytes have an id only if it belongs to the subject of the field.
+        let could_be_number = may_be_number(record, field);
+        if could_be_number && field_ids.has_numbers {
+            let is_in_subject = field_ids.is_of_own_subject(frame.id)
+                || self.source.index_in(&field.subject(record.topic), frame.id).is_some();
+            if !is_in_subject {
+                return Ok(None);
+            }
+        }
+
+        field_ids.resolve(&mut self.source, (record.topic, field), frame.id).await?;
+        // An archive keeps the ids, and needs only the schemas that resolving has loaded.
+        let Some(target) = &mut self.target else {
+            field_ids.unchanged += u64::from(registers && !field_ids.has_schema(frame.id));
+            return Ok(None);
+        };
+        let Some(schema_index) = field_ids.index_of(frame, &mut self.decoded) else {
+            field_ids.unchanged += u64::from(registers);
+            return Ok(None);
+        };
+
+        if self.source.stored[schema_index].is_deleted() {
+            Box::pin(target.look_up_deleted(&self.source, schema_index, &field.subject(record.topic)))
+                .await?;
+        }
+        let target_id = target.id_of(&self.source, schema_index, frame.id, registers).await?;
+        if target_id == frame.id {
+            return Ok(None);
+        }
+
+        let changes_key_bytes = field == RecordField::Key && !frame.is_in_header();
+        if changes_key_bytes && !target.rewrites_keys {
+            return Err(changed_keys(record.topic, frame.id));
+        }
+        field_ids.has_changed_numbers |= could_be_number && !field_ids.is_of_own_subject(frame.id);
+        Ok(Some(target_id))
     }
 
     fn fields(&self) -> impl Iterator<Item = (&str, RecordField, &FieldIds)> {
@@ -194,10 +209,10 @@ impl FieldIds {
             return Ok(());
         }
         let meaning = match source.index_in(&field.subject(topic), id) {
-            Some(index) => IdMeaning::Known(index, None),
+            Some(index) => IdMeaning::OfOwnSubject(index),
             None if self.unknown_ids >= UNKNOWN_IDS_MAX => return Ok(()),
             None => match Box::pin(source.find(id)).await? {
-                Some(index) => IdMeaning::Known(index, Some(source.parse(index)?)),
+                Some(index) => IdMeaning::OfOtherSubject(index, source.parse(index)?),
                 None => IdMeaning::Unknown,
             },
         };
@@ -208,12 +223,25 @@ impl FieldIds {
 
     /// Returns the index of the schema of data, if it has one.
     fn index_of(&self, frame: &Frame<'_>, buffer: &mut Vec<u8>) -> Option<usize> {
-        let IdMeaning::Known(index, schema) = self.meanings.get(&frame.id)? else { return None };
-        buffer.clear();
-        let matches = |schema: &Schema| {
-            schema.decode_frame(frame, &Message::default(), JsonStyle::Standard, buffer).is_ok()
-        };
-        schema.as_deref().is_none_or(matches).then_some(*index)
+        match self.meanings.get(&frame.id)? {
+            IdMeaning::Unknown => None,
+            IdMeaning::OfOwnSubject(index) => Some(*index),
+            IdMeaning::OfOtherSubject(index, schema) => {
+                buffer.clear();
+                let decoded = schema.decode_frame(frame, &Message::default(), JsonStyle::Standard, buffer);
+                decoded.is_ok().then_some(*index)
+            }
+        }
+    }
+
+    /// Returns true if an id has been resolved to a schema.
+    fn has_schema(&self, id: SchemaId) -> bool {
+        matches!(self.meanings.get(&id), Some(IdMeaning::OfOwnSubject(_) | IdMeaning::OfOtherSubject(..)))
+    }
+
+    /// Returns true if an id has been resolved to a schema in the subject of the field.
+    fn is_of_own_subject(&self, id: SchemaId) -> bool {
+        matches!(self.meanings.get(&id), Some(IdMeaning::OfOwnSubject(_)))
     }
 }
 

@@ -193,40 +193,45 @@ impl TargetSchemas {
             let subject = self.subject(source, index).to_owned();
             subjects.insert(subject.clone());
             let is_registered = self.look_up(source, index).await?;
-            if is_registered {
-                continue;
+            if !is_registered {
+                self.register_version(source, index, &subject).await?;
             }
-
-            let not_listed =
-                || OpsError::failed(format!("the registry of the target does not list \"{subject}\" yet"));
-            if let Some(level) = self.levels.remove(&subject) {
-                self.registry.set_level(Some(&subject), Some(level)).await?;
-            }
-            let schema = self.translated(source, index).ok_or_else(not_listed)?;
-            let latest = self.registry.versions(&subject, Deleted::Hidden).await?.pop();
-            let is_earlier_source_version = |latest| {
-                self.versions
-                    .range(..index)
-                    .any(|(_, known)| known.subject == subject && known.version == latest)
-            };
-            let version = NewVersion {
-                registry: &self.registry,
-                subject: &subject,
-                schema,
-                original: &source.stored[index],
-            };
-            let continues_source = latest.is_none_or(is_earlier_source_version);
-            version.register(continues_source).await?;
-
-            // The lookup stores the new version and its id in `self.versions`.
-            self.look_up(source, index).await?;
-            let SubjectVersion { version, id, .. } = *self.versions.get(&index).ok_or_else(not_listed)?;
-            self.registered.push(format!("{subject}@{version} with id {id}"));
         }
 
         for subject in subjects {
             end_import(&self.registry, &subject).await?;
         }
+        Ok(())
+    }
+
+    /// Registers the source's schema with this index in a subject of the target. A new subject first gets its planned
+    /// compatibility level.
+    async fn register_version(
+        &mut self,
+        source: &SourceSchemas,
+        index: usize,
+        subject: &str,
+    ) -> Result<(), OpsError> {
+        let not_listed =
+            || OpsError::failed(format!("the registry of the target does not list \"{subject}\" yet"));
+        if let Some(level) = self.levels.remove(subject) {
+            self.registry.set_level(Some(subject), Some(level)).await?;
+        }
+        let schema = self.translated(source, index).ok_or_else(not_listed)?;
+
+        let latest = self.registry.versions(subject, Deleted::Hidden).await?.pop();
+        let is_earlier_source_version = |latest| {
+            self.versions.range(..index).any(|(_, known)| known.subject == subject && known.version == latest)
+        };
+        let continues_source = latest.is_none_or(is_earlier_source_version);
+        let version =
+            NewVersion { registry: &self.registry, subject, schema, original: &source.stored[index] };
+        version.register(continues_source).await?;
+
+        // The lookup stores the new version and its id in `self.versions`.
+        self.look_up(source, index).await?;
+        let SubjectVersion { version, id, .. } = *self.versions.get(&index).ok_or_else(not_listed)?;
+        self.registered.push(format!("{subject}@{version} with id {id}"));
         Ok(())
     }
 

@@ -87,12 +87,14 @@ impl NewVersion<'_> {
     async fn import(&self) -> Result<bool, Error> {
         let Self { registry, subject, schema, original } = self;
         let Some(id) = usable_id(registry, original.id, schema).await? else { return Ok(false) };
-        let Some(own_mode) = if_allowed(registry.mode(Some(subject)).await)? else { return Ok(false) };
+        let Some(subject_mode) = if_allowed(registry.mode(Some(subject)).await)? else { return Ok(false) };
         // A subject without its own mode has that of the registry.
-        let mode = match &own_mode {
+        let mode = match &subject_mode {
             Some(mode) => Some(mode.clone()),
             None => if_allowed(registry.mode(None).await)?.flatten(),
         };
+
+        // The version keeps its number from the source, unless the subject has already reached that.
         let last_version = registry.versions(subject, Deleted::Included).await?.pop().unwrap_or(0);
         let name = VersionName {
             subject: (*subject).to_owned(),
@@ -108,6 +110,20 @@ impl NewVersion<'_> {
             return Ok(true);
         }
 
+        // Import mode is never kept, because it blocks producers.
+        let final_mode = subject_mode.as_deref().filter(|mode| *mode != IMPORT_MODE);
+        self.switch_mode_and_import(&name, id, final_mode).await
+    }
+
+    /// Switches the subject to import mode, imports the version, and switches to `final_mode`. Returns false if the
+    /// registry rejects the import mode, or each attempt to import.
+    async fn switch_mode_and_import(
+        &self,
+        name: &VersionName,
+        id: i32,
+        final_mode: Option<&str>,
+    ) -> Result<bool, Error> {
+        let Self { registry, subject, schema, .. } = self;
         // A simultaneous run may end the import mode, or import the same version first.
         for _ in 0..IMPORT_ATTEMPTS {
             if if_allowed(registry.set_mode(subject, Some(IMPORT_MODE)).await)?.is_none() {
@@ -115,9 +131,9 @@ impl NewVersion<'_> {
             }
             let is_missing =
                 !registry.lookup(subject, schema, false).await.is_ok_and(|found| found.is_some());
-            let imported = if is_missing { registry.import(&name, id, schema).await } else { Ok(()) };
-            // The mode is restored even after a failed import. Import mode is never kept, because it blocks producers.
-            registry.set_mode(subject, own_mode.as_deref().filter(|mode| *mode != IMPORT_MODE)).await?;
+            let imported = if is_missing { registry.import(name, id, schema).await } else { Ok(()) };
+            // The mode is restored even after a failed import.
+            registry.set_mode(subject, final_mode).await?;
             if if_allowed(imported)?.is_some() {
                 return Ok(true);
             }

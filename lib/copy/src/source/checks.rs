@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use kr_client::Client;
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Observer, warn_each};
@@ -19,6 +20,13 @@ use crate::convert::Purpose;
 use crate::losses::Difference;
 use crate::schemas::StrayIds;
 use crate::tally::{Tally, length};
+
+/// Returns true if the source is a cluster that has the topic of a schema registry.
+async fn has_schemas_topic(source: Option<&Client>) -> bool {
+    let Some(client) = source else { return false };
+    let described = client.describe_topics(&[SCHEMAS_TOPIC]).await;
+    described.is_ok_and(|found| found.iter().any(|(_, topic)| topic.is_ok()))
+}
 
 impl Source {
     /// Returns the rules for comparing a selected partition with a target that removes no records.
@@ -89,28 +97,21 @@ impl Source {
             return;
         }
 
-        let (has_source_registry, cause, remedy) = match self.client() {
-            _ if is_for_target => (
-                true,
+        let (cause, remedy) = if is_for_target {
+            (
                 "the target has no schema registry configured",
                 "set schema.registry.url for the target, or accept this with --no-schemas",
-            ),
-            Some(client) => {
-                let described = client.describe_topics(&[SCHEMAS_TOPIC]).await;
-                let has_schemas_topic =
-                    described.is_ok_and(|found| found.iter().any(|(_, topic)| topic.is_ok()));
-                (
-                    has_schemas_topic,
-                    "the source has no schema registry configured",
-                    "set schema.registry.url for the source, or accept this with --no-schemas",
-                )
-            }
-            None => (
-                false,
-                "the archive has no schemas",
-                "give the target's registry the same ids, and use --no-schemas",
-            ),
+            )
+        } else if self.client().is_some() {
+            (
+                "the source has no schema registry configured",
+                "set schema.registry.url for the source, or accept this with --no-schemas",
+            )
+        } else {
+            ("the archive has no schemas", "give the target's registry the same ids, and use --no-schemas")
         };
+        // The search is for the target only if the source has schemas.
+        let has_source_registry = is_for_target || has_schemas_topic(self.client()).await;
 
         let message = |topic: &str| {
             format!(

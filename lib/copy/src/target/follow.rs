@@ -152,7 +152,16 @@ impl ClusterCopy {
         }
         warn_each(observer, warnings);
 
-        // The known state of each topic is updated with the changes that have succeeded.
+        let lacking_partitions = self.note_followed_changes(&failed, observer);
+        let differences: Vec<_> =
+            lacking_partitions.iter().filter_map(|name| self.leave_out_missing_partitions(name)).collect();
+        self.tally.differ(differences, observer);
+        Ok(())
+    }
+
+    /// Updates the known partitions and configs of each topic with the planned changes that have not `failed`, and tells
+    /// the user. Returns the source topics whose targets did not get their partitions.
+    fn note_followed_changes(&mut self, failed: &[Target], observer: &mut dyn Observer) -> Vec<String> {
         let mut lacking_partitions = Vec::new();
         for (name, topic) in &mut self.topics {
             let Following { partitions, configs } = std::mem::take(&mut topic.following);
@@ -173,10 +182,6 @@ impl ClusterCopy {
                 }
             }
         }
-
-        let differences: Vec<_> =
-            lacking_partitions.iter().filter_map(|name| self.leave_out_missing_partitions(name)).collect();
-        self.tally.differ(differences, observer);
-        Ok(())
+        lacking_partitions
     }
 }

@@ -46,21 +46,22 @@ impl ClusterCopy {
     /// Finds the groups whose offsets can be set, and holds back those that need the user's consent. Offsets that other
     /// runs of this copy have probably committed are noted in the progress.
     pub(super) async fn plan_groups(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
-        let ids: Vec<String> = self.source.contents.groups.keys().cloned().collect();
-        let mut found = self.changeable_groups(&ids, observer).await;
-        let ids: Vec<String> = found.keys().cloned().collect();
+        let source_ids: Vec<String> = self.source.contents.groups.keys().cloned().collect();
+        let mut changeable = self.changeable_groups(&source_ids, observer).await;
+        let ids: Vec<String> = changeable.keys().cloned().collect();
         for denied in failures(kr_ops::denied::groups(&self.client, &ids, AclOperation::Read, VERB).await) {
-            found.remove(&denied.target);
+            changeable.remove(&denied.target);
             self.tally.failures.push(denied);
         }
 
         let translated = self.translate()?;
         let mut warnings = Vec::new();
-        for (id, (_, current)) in found {
+        for (id, (_, current)) in changeable {
             let others = self.other_offsets(&id, &current, &translated);
-            let replaces = others.moves_consumers || others.overrides_tool;
-            let is_held_back = replaces && !self.options.replaces_offsets;
+            let needs_consent = others.moves_consumers || others.overrides_tool;
+            let is_held_back = needs_consent && !self.options.replaces_offsets;
 
+            // `Commit` makes an offset count as this copy's own. `Found` leaves that open until the user decides.
             for (source, target) in others.of_copies {
                 let group = id.clone();
                 let partition = source.partition.0;
@@ -75,11 +76,12 @@ impl ClusterCopy {
             if is_held_back {
                 warnings.extend(self.hold_back(&id, others.overrides_tool));
             } else {
-                self.groups.insert(id, replaces);
+                self.groups.insert(id, needs_consent);
             }
         }
         warn_each(observer, warnings);
 
+        // The report lists only the offsets that will be set.
         for topic in self.tally.topics.values_mut() {
             topic.offsets.retain(|offset| self.groups.contains_key(&offset.group));
         }
@@ -92,27 +94,26 @@ impl ClusterCopy {
         let mut others = OtherOffsets::default();
         for source in &self.source.contents.groups[id].offsets {
             let partition = partition_of(&source.topic, source.partition);
-            let Some((target, Some(other))) = self.other_offset(id, source, current) else { continue };
+            let Some((target, Some(existing))) = self.other_offset(id, source, current) else { continue };
             if self.tally.failed.contains(&partition) {
                 continue;
             }
+            let commit = &current[&target];
 
-            // Until its record is copied, the new offset is only known to be at least this one.
-            let new = translated.of(source, source.offset);
-            let is_final = self.progress(&partition).is_some_and(|known| source.offset <= known.next);
-            let is_ahead = Some(other) > new;
+            // Until the source is copied up to the group's offset, the translation is only a lower bound.
+            let wanted = translated.of(source, source.offset);
+            let is_wanted_exact = self.progress(&partition).is_some_and(|known| source.offset <= known.next);
+            let is_ahead_of_wanted = wanted.is_none_or(|wanted| existing > wanted);
 
-            let is_of_consumer = is_of_consumer(&current[&target]);
-            let is_of_other_run = self.may_be_of_other_run(id, &partition, &current[&target]);
-
-            if is_final && new == Some(other) {
-                others.of_copies.push((partition, other));
-            } else if is_of_other_run {
-                others.of_copies.push((partition, other));
-                others.overrides_tool |= is_ahead;
-            } else if is_final && is_ahead {
-                // The group keeps this offset.
-            } else if is_of_consumer {
+            if is_wanted_exact && wanted == Some(existing) {
+                others.of_copies.push((partition, existing));
+            } else if self.may_be_of_other_run(id, &partition, commit) {
+                // The copy may move the offset of another run forward without consent, but not back.
+                others.of_copies.push((partition, existing));
+                others.overrides_tool |= is_ahead_of_wanted;
+            } else if is_wanted_exact && is_ahead_of_wanted {
+                // A group that has gone further on its own keeps its offset, so nothing is replaced.
+            } else if is_of_consumer(commit) {
                 others.moves_consumers = true;
             } else {
                 others.overrides_tool = true;

@@ -85,8 +85,11 @@ impl ClusterCopy {
         Some((target, other))
     }
 
-    /// Returns the offset for a group that has `current` in the target, and a warning. The target may have earlier records
-    /// of the same source, whose offsets are unknown. A group that is before this copy must not skip them.
+    /// Returns the offset to commit for a group that is at `current` in the target, and a warning if one is needed.
+    ///
+    /// This is normally `new`, the translation of its offset in the source. But the target may have records of the same
+    /// source from before this copy. A group that is before the copied records on both sides must not skip those, so it
+    /// stays where it is.
     fn without_skipping(
         &self,
         group: &str,
@@ -100,11 +103,13 @@ impl ClusterCopy {
         };
         let target = self.target_of(&partition);
         let position = current.unwrap_or(0).max(log.start);
-        if position >= known.target_start {
+        let is_before_copy_in_target = position < known.target_start;
+        if !is_before_copy_in_target {
             return (new, None);
         }
 
-        if source.offset < known.first {
+        let is_before_copy_in_source = source.offset < known.first;
+        if is_before_copy_in_source {
             let reason =
                 format!("its offset {} in the source is before the records of this copy", source.offset);
             let warning = format!(
@@ -113,11 +118,11 @@ impl ClusterCopy {
             return (position, Some(warning));
         }
 
-        let passes_others = current.is_some() && self.topics[&source.topic].has_other_records;
+        let skips_other_records = current.is_some() && self.topics[&source.topic].has_other_records;
         let warning = format!(
             "group \"{group}\" moves from offset {position} to {new} of {target}, past records that this copy has not written"
         );
-        (new, passes_others.then_some(warning))
+        (new, skips_other_records.then_some(warning))
     }
 
     /// Returns the target offsets by source topic, partition and offset, for the partitions that were copied completely.
@@ -152,52 +157,20 @@ impl ClusterCopy {
         let mut warnings = Vec::new();
         // The groups are checked again, because they may have changed since the plan.
         for (id, (target_group, current)) in self.changeable_groups(&ids, observer).await {
-            let group = self.source.contents.groups[&id].clone();
-            let is_new_share_group = target_group.state.is_none() && group.is_share_group;
-            let group_type = if is_new_share_group { GroupType::Share } else { target_group.group_type };
-
-            let mut rows = Vec::new();
-            let mut copied = BTreeMap::new();
-            for source in &group.offsets {
-                let Some(new) = translated.of(source, source.offset) else { continue };
-                let Some((partition, set_by_others)) = self.other_offset(&id, source, &current) else {
-                    continue;
-                };
-
-                let (new, warning) =
-                    self.without_skipping(&id, source, new, current.get(&partition).map(|at| at.offset.0));
-                warnings.extend(warning);
-                if let Some(other) = set_by_others.filter(|other| *other > new) {
-                    // A comparison reports this itself.
-                    if !self.tally.verifies {
-                        warnings.push(format!(
-                            "group \"{id}\" keeps offset {other} in {partition}, which is after {new}"
-                        ));
-                    }
-                    continue;
-                }
-
-                let entry = Entry::Commit { group: id.clone(), partition: source.partition, target: new };
-                if let Some(topic) = self.topics.get_mut(&source.topic) {
-                    topic.progress.record(entry);
-                }
-                rows.push(OffsetChange {
-                    group: id.clone(),
-                    topic: partition.topic.to_string(),
-                    partition: source.partition,
-                    new,
-                    ..OffsetChange::default()
-                });
-                copied.insert(partition, translated.commit(source, new));
-            }
-            changes.push(GroupChange {
+            let is_new_share_group =
+                target_group.state.is_none() && self.source.contents.groups[&id].is_share_group;
+            let mut change = GroupChange {
                 group: id,
-                group_type,
+                group_type: if is_new_share_group { GroupType::Share } else { target_group.group_type },
                 state: target_group.state,
-                rows,
+                rows: Vec::new(),
                 before: current,
-                copied,
-            });
+                copied: BTreeMap::new(),
+            };
+            for source in self.source.contents.groups[&change.group].offsets.clone() {
+                self.add_commit(&mut change, &source, &translated, &mut warnings);
+            }
+            changes.push(change);
         }
 
         warn_each(observer, warnings);
@@ -206,6 +179,48 @@ impl ClusterCopy {
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;
         self.send_commits(&changes, observer).await;
         Ok(())
+    }
+
+    /// Adds the translation of a source offset to the change of its group, and notes it in the progress. Leaves it out if
+    /// the group has gone further in the target on its own.
+    fn add_commit(
+        &mut self,
+        change: &mut GroupChange,
+        source: &SourceOffset,
+        translated: &Translation,
+        warnings: &mut Vec<String>,
+    ) {
+        let id = &change.group;
+        let Some(translation) = translated.of(source, source.offset) else { return };
+        let Some((partition, set_by_others)) = self.other_offset(id, source, &change.before) else { return };
+
+        let current = change.before.get(&partition).map(|committed| committed.offset.0);
+        let (new, warning) = self.without_skipping(id, source, translation, current);
+        warnings.extend(warning);
+        if let Some(other) = set_by_others
+            && other > new
+        {
+            // A comparison reports this itself.
+            if !self.tally.verifies {
+                warnings.push(format!(
+                    "group \"{id}\" keeps offset {other} in {partition}, which is after {new}"
+                ));
+            }
+            return;
+        }
+
+        let entry = Entry::Commit { group: id.clone(), partition: source.partition, target: new };
+        if let Some(topic) = self.topics.get_mut(&source.topic) {
+            topic.progress.record(entry);
+        }
+        change.rows.push(OffsetChange {
+            group: id.clone(),
+            topic: partition.topic.to_string(),
+            partition: source.partition,
+            new,
+            ..OffsetChange::default()
+        });
+        change.copied.insert(partition, translated.commit(source, new));
     }
 
     /// Commits the offsets, and keeps those in the report that were set.

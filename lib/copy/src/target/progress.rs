@@ -142,6 +142,24 @@ impl PartitionProgress {
             *run = Run(source, (run.end() - source) as u32);
         }
     }
+
+    /// Adds source offsets that are about to be sent. A killed run may have queued the same records, so only the offsets
+    /// after those are added.
+    fn queue(&mut self, runs: Vec<Run>) {
+        let queued_end = self.in_doubt.back().map_or(0, |run| run.end());
+        for run in runs.into_iter().filter(|run| run.end() > queued_end) {
+            let start = run.0.max(queued_end);
+            self.in_doubt.push_back(Run(start, (run.end() - start) as u32));
+        }
+    }
+
+    /// Continues after source offsets that the target has from this offset on. `runs` must not be empty.
+    fn add_written(&mut self, runs: &[Run], target: i64) {
+        // A target that assigns the same offsets again has lost the earlier records.
+        self.has_lost_records |= target < self.target_end;
+        self.sequence = self.sequence.map(|sequence| sequence.after(count_of(runs)));
+        self.advance(end_of(runs), target + count_of(runs) as i64);
+    }
 }
 
 /// State after a number of entries.
@@ -163,11 +181,9 @@ impl TopicProgress {
     /// Replays one line of the file, and reports the offsets of written records to `on_copied`. Fails if the format is too
     /// new, or if the entry does not follow from the earlier ones.
     fn apply(&mut self, entry: Entry, on_copied: OnCopied<'_>) -> io::Result<()> {
-        let invalid = |reason: &str| io::Error::new(io::ErrorKind::InvalidData, reason);
-        let unknown = || invalid("an entry does not follow from the earlier ones");
         match entry {
             Entry::Copy { format, .. } if format != FORMAT && format != FORMAT_1 => {
-                return Err(invalid("it needs a newer release of kr"));
+                return Err(io::Error::new(io::ErrorKind::InvalidData, "it needs a newer release of kr"));
             }
             Entry::Copy { format, target_topic_id, .. } => {
                 self.is_format_1 = format == FORMAT_1;
@@ -182,43 +198,33 @@ impl TopicProgress {
                 self.partitions.entry(partition).or_insert_with(new).advance(source, target);
             }
             Entry::LeaderEpoch { partition, epoch } => {
-                self.partitions.get_mut(&partition).ok_or_else(unknown)?.leader_epoch = Some(epoch);
+                self.started(partition)?.leader_epoch = Some(epoch);
             }
             Entry::Adopted { partition, target } => {
-                self.partitions.get_mut(&partition).ok_or_else(unknown)?.adopted_end = target;
+                self.started(partition)?.adopted_end = target;
             }
             Entry::Reset { partition } => drop(self.partitions.remove(&partition)),
             Entry::Producer { partition, id, epoch, sequence } => {
-                let progress = self.partitions.get_mut(&partition).ok_or_else(unknown)?;
+                let progress = self.started(partition)?;
                 progress.sequence = Some(Sequence { producer: ProducerId(id), epoch, number: sequence });
             }
-            Entry::Queued { partition, runs } => {
-                let queued = &mut self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt;
-                // A killed run may have queued the same records, so only the offsets after those are added.
-                let end = queued.back().map_or(0, |run| run.end());
-                let later = runs.into_iter().filter(|run| run.end() > end);
-                queued.extend(later.map(|run| Run(run.0.max(end), (run.end() - run.0.max(end)) as u32)));
-            }
+            Entry::Queued { partition, runs } => self.started(partition)?.queue(runs),
             // `Send` and `Ack` belong to format 1, and are converted to the current entries.
             Entry::Send { partition, batch: SentBatch { producer: id, epoch, sequence, runs } } => {
-                self.partitions.get_mut(&partition).ok_or_else(unknown)?.in_doubt = runs.into();
+                self.started(partition)?.in_doubt = runs.into();
                 self.apply(Entry::Producer { partition, id, epoch, sequence }, on_copied)?;
             }
             Entry::Ack { partition, target } => {
-                let progress = self.partitions.get_mut(&partition).ok_or_else(unknown)?;
+                let progress = self.started(partition)?;
                 progress.sequence = None;
                 let runs = std::mem::take(&mut progress.in_doubt).into();
                 self.apply(Entry::Written { partition, runs, target }, on_copied)?;
             }
             Entry::Written { partition, runs, target } => {
                 if runs.is_empty() {
-                    return Err(unknown());
+                    return Err(out_of_order());
                 }
-                let progress = self.partitions.get_mut(&partition).ok_or_else(unknown)?;
-                // A target that assigns the same offsets again has lost the earlier records.
-                progress.has_lost_records |= target < progress.target_end;
-                progress.sequence = progress.sequence.map(|sequence| sequence.after(count_of(&runs)));
-                progress.advance(end_of(&runs), target + count_of(&runs) as i64);
+                self.started(partition)?.add_written(&runs, target);
 
                 let mut run_target = target;
                 for run in runs {
@@ -235,6 +241,15 @@ impl TopicProgress {
         }
         Ok(())
     }
+
+    /// Returns the progress of a partition. Fails if no entry has started it.
+    fn started(&mut self, partition: i32) -> io::Result<&mut PartitionProgress> {
+        self.partitions.get_mut(&partition).ok_or_else(out_of_order)
+    }
+}
+
+fn out_of_order() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "an entry does not follow from the earlier ones")
 }
 
 /// Progress file with its state. Entries reach the file only with [`ProgressFile::flush`], so a dry run changes nothing.

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use kr_client::ErrorClass;
 use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_client::{Error, ErrorClass};
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::Failure;
@@ -18,12 +18,21 @@ use super::failures::{lost_records, older_records, other_records, unknown_gap};
 use super::progress::{Entry, PartitionProgress};
 use crate::batch::{count_of, take_first};
 use crate::compare::{
-    Comparison, DigestLists, DigestStore, Pairing, PartitionDigests, Rules, read_source, read_target,
+    Comparison, DigestList, DigestLists, DigestStore, Pairing, PartitionDigests, Rules, read_source,
+    read_target,
 };
 use crate::contents::{Ranges, partition_of};
 use crate::convert::Purpose;
 use crate::losses::{Difference, is_purged, truncated};
 use crate::tally::length;
+
+/// Origin of the records in a target that the progress does not explain.
+enum UnknownRecords {
+    /// They are copies of the source, so the partition continues after them.
+    Copies,
+    /// They come from elsewhere.
+    Foreign,
+}
 
 impl ClusterCopy {
     /// Returns the selected partitions whose targets existed before this run.
@@ -74,14 +83,16 @@ impl ClusterCopy {
         let wanted = self.selected(partition);
         let target = self.target_of(partition);
 
-        let wants_older_records =
-            wanted.start < known.first.min(wanted.end) && self.source.selection.tail.is_none();
-        let has_deleted_copies = first_copy < log.start.min(known.target_end);
+        let has_tail = self.source.selection.tail.is_some();
+        let wants_older_records = !has_tail && wanted.start < known.first && wanted.start < wanted.end;
+        let was_first_copied = first_copy < known.target_end;
+        let has_deleted_copies = was_first_copied && first_copy < log.start;
         if !wants_older_records && !has_deleted_copies {
             return None;
         }
 
-        if log.is_empty() && self.source.archive().is_some() {
+        let is_restore = self.source.archive().is_some();
+        if is_restore && log.is_empty() {
             let index = partition.partition.0;
             self.record(partition, Entry::Reset { partition: index });
             self.record(partition, Entry::At { partition: index, source: wanted.start, target: log.end });
@@ -89,22 +100,26 @@ impl ClusterCopy {
                 "{target} has been emptied since the last restore, so it gets all records again"
             ));
         }
+        // A target that has deleted nothing has never had the older records, and they cannot go before its first one.
         if wants_older_records && log.start == 0 {
             self.tally.fail(partition.clone(), older_records(&target));
             return None;
         }
 
         // Records that are past the retention of the target would only be deleted again.
-        let retention = Retention::of(&self.topics[&*partition.topic].configs);
-        let oldest_ms = self.source.contents.topics[&*partition.topic].oldest_timestamp;
-        let has_expired =
-            oldest_ms.is_some_and(|ms| retention.is_overdue(ms, jiff::Timestamp::now().as_millisecond()));
-        if has_expired || self.tally.verifies {
+        if self.is_oldest_record_overdue(&partition.topic) || self.tally.verifies {
             return None;
         }
         Some(format!(
             "{target} has deleted copied records that the source still has; to get them again, delete the topic and copy again"
         ))
+    }
+
+    /// Returns true if the oldest selected record of a source topic is past the retention of its target.
+    fn is_oldest_record_overdue(&self, topic: &str) -> bool {
+        let retention = Retention::of(&self.topics[topic].configs);
+        let oldest_ms = self.source.contents.topics[topic].oldest_timestamp;
+        oldest_ms.is_some_and(|ms| retention.is_overdue(ms, jiff::Timestamp::now().as_millisecond()))
     }
 
     /// Returns the offsets that the targets of source partitions have now.
@@ -147,24 +162,9 @@ impl ClusterCopy {
         // Offsets of the targets that the progress does not explain, by source partition.
         let mut unknown = Ranges::new();
         for (partition, log) in self.locate(partitions, IsolationLevel::ReadUncommitted).await {
-            let wanted = self.selected(&partition);
             self.logs.insert(partition.clone(), log.clone());
-            match self.progress(&partition) {
-                Some(known) if known.has_lost_records || log.end < known.target_end => {
-                    self.tally.fail(partition.clone(), lost_records(&self.target_of(&partition)));
-                }
-                // The progress is up to date, or nothing is left to copy.
-                Some(known) if log.end == known.target_end || known.next >= wanted.end => {}
-                Some(known) if !log.is_empty() => {
-                    unknown.insert(partition, known.target_end.max(log.start)..log.end);
-                }
-                // The further records have been deleted, so they cannot be compared.
-                Some(_) => self.resume_unread(&partition),
-                None if log.is_empty() => {
-                    self.continue_after_all(&partition, wanted.start);
-                    self.discovered.insert(partition);
-                }
-                None => drop(unknown.insert(partition, log)),
+            if let Some(offsets) = self.resume_by_offsets(&partition, log) {
+                unknown.insert(partition, offsets);
             }
         }
         if !unknown.is_empty() {
@@ -172,9 +172,45 @@ impl ClusterCopy {
         }
 
         // A run that only compares reports such records as differences.
-        let refuses = !self.options.appends && !self.options.only_compares;
+        if !self.options.appends && !self.options.only_compares {
+            self.drop_topics_with_other_records();
+        }
+        Ok(())
+    }
+
+    /// Resumes or fails a partition if the offsets in the `log` of its target are enough to decide. Otherwise returns the
+    /// target offsets whose records must be compared with the source.
+    fn resume_by_offsets(&mut self, partition: &TopicPartition, log: Range<i64>) -> Option<Range<i64>> {
+        let wanted = self.selected(partition);
+        let Some(known) = self.progress(partition) else {
+            if !log.is_empty() {
+                return Some(log);
+            }
+            self.continue_after_all(partition, wanted.start);
+            self.discovered.insert(partition.clone());
+            return None;
+        };
+
+        if known.has_lost_records || log.end < known.target_end {
+            self.tally.fail(partition.clone(), lost_records(&self.target_of(partition)));
+            return None;
+        }
+        let is_up_to_date = log.end == known.target_end;
+        let is_fully_copied = known.next >= wanted.end;
+        if is_up_to_date || is_fully_copied {
+            return None;
+        }
+        if log.is_empty() {
+            // The further records have been deleted, so they cannot be compared.
+            self.resume_unread(partition);
+            return None;
+        }
+        Some(known.target_end.max(log.start)..log.end)
+    }
+
+    fn drop_topics_with_other_records(&mut self) {
         let mut refused = Vec::new();
-        for (source, topic) in self.topics.iter().filter(|(_, topic)| topic.has_other_records && refuses) {
+        for (source, topic) in self.topics.iter().filter(|(_, topic)| topic.has_other_records) {
             let mut failure = other_records(&topic.name);
             if self.tally.verifies {
                 failure.kind = Kind::Condition;
@@ -184,7 +220,6 @@ impl ClusterCopy {
         for (source, failure) in refused {
             self.drop_topic(&source, failure);
         }
-        Ok(())
     }
 
     /// Lets a partition continue at a source offset, and at the end of its target.
@@ -232,43 +267,23 @@ impl ClusterCopy {
         unknown: Ranges,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let source_of: BTreeMap<_, _> =
-            unknown.keys().map(|source| (self.target_of(source), source.clone())).collect();
-        let target_ranges =
-            source_of.iter().map(|(target, source)| (target.clone(), unknown[source].clone())).collect();
-        let is_own = |target: &TopicPartition, producer: Option<ProducerId>, _| {
-            self.is_own_producer(&source_of[target], producer)
-        };
         let mut store = DigestStore::new(&self.source.selection.temp_dir);
-        let read = read_target(
-            (&self.client, IsolationLevel::ReadUncommitted),
-            &target_ranges,
-            &is_own,
-            &mut store,
-            observer,
-        )
-        .await?;
-
         let mut targets = DigestLists::new();
         let mut source_ranges = Ranges::new();
-        for (target, list) in read {
-            let partition = &source_of[&target];
-            let wanted = self.selected(partition);
-            match list {
-                Err(error) if error.class() == ErrorClass::Denied => self.resume_unread(partition),
-                Err(error) => self.tally.fail(partition.clone(), Failure::of(target.to_string(), &error)),
-                // None of these records is from this copy, so it appends after them.
-                Ok(list) if list.newest_own.is_none() && self.options.appends => {
-                    self.skip_other_records(partition)
+        for (partition, digests) in self.read_unknown(&unknown, &mut store, observer).await? {
+            match digests {
+                Err(error) if error.class() == ErrorClass::Denied => self.resume_unread(&partition),
+                Err(error) => {
+                    let failure = Failure::of(self.target_of(&partition).to_string(), &error);
+                    self.tally.fail(partition, failure);
                 }
-                Ok(list) => {
-                    // A start such as `-1h` was earlier for the run that has written these records.
-                    let has_moved = list.newest_own.is_some() && self.source.selection.has_moving_start();
-                    let start = self
-                        .progress(partition)
-                        .map_or(if has_moved { 0 } else { wanted.start }, |known| known.next);
-                    source_ranges.insert(partition.clone(), start..wanted.end);
-                    targets.insert(partition.clone(), list);
+                // None of these records is from this copy, so it appends after them.
+                Ok(digests) if digests.newest_own.is_none() && self.options.appends => {
+                    self.skip_other_records(&partition)
+                }
+                Ok(digests) => {
+                    source_ranges.insert(partition.clone(), self.offsets_to_compare(&partition, &digests));
+                    targets.insert(partition, digests);
                 }
             }
         }
@@ -288,6 +303,37 @@ impl ClusterCopy {
         self.adopt_copies(&sources, &targets, &store, observer)
     }
 
+    /// Reads the `unknown` offsets of the targets, and returns their digests with the source partition of each.
+    async fn read_unknown(
+        &self,
+        unknown: &Ranges,
+        store: &mut DigestStore,
+        observer: &mut dyn Observer,
+    ) -> Result<Vec<(TopicPartition, Result<DigestList, Error>)>, OpsError> {
+        let source_of: BTreeMap<_, _> =
+            unknown.keys().map(|source| (self.target_of(source), source.clone())).collect();
+        let ranges =
+            source_of.iter().map(|(target, source)| (target.clone(), unknown[source].clone())).collect();
+        let is_own = |target: &TopicPartition, producer: Option<ProducerId>, _| {
+            self.is_own_producer(&source_of[target], producer)
+        };
+
+        let cluster = (&self.client, IsolationLevel::ReadUncommitted);
+        let by_target = read_target(cluster, &ranges, &is_own, store, observer).await?;
+        Ok(by_target.into_iter().map(|(target, digests)| (source_of[&target].clone(), digests)).collect())
+    }
+
+    /// Returns the source offsets among which the originals of the unknown records in a target must be.
+    fn offsets_to_compare(&self, partition: &TopicPartition, target: &DigestList) -> Range<i64> {
+        let wanted = self.selected(partition);
+        if let Some(known) = self.progress(partition) {
+            return known.next..wanted.end;
+        }
+        // A start such as `-1h` was earlier for the run that has written these records.
+        let has_start_moved = target.newest_own.is_some() && self.source.selection.has_moving_start();
+        if has_start_moved { 0..wanted.end } else { wanted }
+    }
+
     /// Continues each partition after the copies that the target already has, and reports possible gaps.
     fn adopt_copies(
         &mut self,
@@ -304,9 +350,9 @@ impl ClusterCopy {
             let digests = PartitionDigests { store, source, target: &targets[partition] };
             let comparison = Comparison::of(digests, &rules)?;
 
-            match self.continues(partition, digests, &comparison) {
-                Ok(true) => self.adopt(partition, digests, &comparison),
-                Ok(false) => {
+            match self.classify_unknown(partition, digests, &comparison) {
+                Ok(UnknownRecords::Copies) => self.adopt(partition, digests, &comparison),
+                Ok(UnknownRecords::Foreign) => {
                     self.skip_other_records(partition);
                     continue;
                 }
@@ -353,47 +399,70 @@ impl ClusterCopy {
         })
     }
 
-    /// Returns true if the compared records of a target are a copy of the source, and false if they come from elsewhere.
-    /// Fails if they are a copy that cannot be continued.
-    fn continues(
+    /// Decides whether the compared records of a target are a copy of the source. Fails if they are a copy that cannot be
+    /// continued.
+    fn classify_unknown(
         &self,
         partition: &TopicPartition,
-        PartitionDigests { source, target, .. }: PartitionDigests<'_>,
+        digests: PartitionDigests<'_>,
         comparison: &Comparison,
-    ) -> Result<bool, Box<Failure>> {
-        let rules = self.rules(partition);
-        let Pairing { equal, mapping, source: only_in_source, own: only_in_copy, .. } = &comparison.pairing;
+    ) -> Result<UnknownRecords, Box<Failure>> {
+        let Pairing { equal, source: only_in_source, own: only_in_copy, .. } = &comparison.pairing;
+        let lacks_inner_records = only_in_source.between.count > 0;
 
-        // Without the mark of this copy, the records are a copy only if they match, except for a deleted start.
-        if target.newest_own.is_none() {
-            let is_complete = !comparison.has_missing()
-                || (only_in_source.between.count == 0 && self.logs[partition].start > 0);
-            return Ok(*equal > 0 && is_complete && !comparison.has_extra());
+        // Without the producer ids of this copy, the records are a copy only if they match, except for a deleted start.
+        let is_written_by_this_copy = digests.target.newest_own.is_some();
+        if !is_written_by_this_copy {
+            let lacks_only_deleted_start = !lacks_inner_records && self.logs[partition].start > 0;
+            let is_complete = !comparison.has_missing() || lacks_only_deleted_start;
+            let is_copy = *equal > 0 && is_complete && !comparison.has_extra();
+            return Ok(if is_copy { UnknownRecords::Copies } else { UnknownRecords::Foreign });
         }
 
         // Records that are missing between two copies are lost, unless compaction or a filter explains that.
-        let is_sparse = rules.is_compacted() || rules.is_filtered;
-        if only_in_source.between.count > 0 && !is_sparse && !self.options.only_compares {
+        let rules = self.rules(partition);
+        let may_have_holes = rules.is_compacted() || rules.is_filtered;
+        if lacks_inner_records && !may_have_holes && !self.options.only_compares {
             return Err(Box::new(lost_records(&self.target_of(partition))));
         }
+
         let has_diverged = only_in_copy.after.count > 0 && only_in_source.after.count > 0;
-        if !has_diverged {
-            return Ok(true);
+        if has_diverged
+            && let Some(failure) = self.divergence_failure(partition, digests, &comparison.pairing, &rules)
+        {
+            return Err(Box::new(failure));
+        }
+        Ok(UnknownRecords::Copies)
+    }
+
+    /// Returns the failure for a source and its copy that have different records after the last common one. There is none
+    /// if the source may have compacted or deleted the originals.
+    fn divergence_failure(
+        &self,
+        partition: &TopicPartition,
+        PartitionDigests { source, target, .. }: PartitionDigests<'_>,
+        pairing: &Pairing,
+        rules: &Rules,
+    ) -> Option<Failure> {
+        let source_ends_in_past = self.source.archive().is_some() || rules.has_stop;
+        let is_source_older = !target.has_append_time && source.newest_own < target.newest_own;
+        if source_ends_in_past && is_source_older {
+            return Some(older_records(&self.target_of(partition)));
+        }
+        if rules.is_source_compacted {
+            return None;
         }
 
-        // Both sides have other records after the last common one. The source may be older than the copy.
-        let ends_in_past = self.source.archive().is_some() || rules.has_stop;
-        if ends_in_past && !target.has_append_time && source.newest_own < target.newest_own {
-            return Err(Box::new(older_records(&self.target_of(partition))));
+        match pairing.mapping.end() {
+            Some((source_end, _)) => Some(truncated(partition, source_end)),
+            None if self.has_deleted_originals(partition, source) => None,
+            None => Some(truncated(partition, self.progress(partition).map_or(0, |known| known.next))),
         }
+    }
 
-        // Otherwise the source was truncated, unless it has compacted or deleted the originals.
-        let start = self.progress(partition).map_or(0, |known| known.next);
-        match mapping.end() {
-            _ if rules.is_source_compacted => Ok(true),
-            None if source.start > start => Ok(true),
-            end => Err(Box::new(truncated(partition, end.map_or(start, |end| end.0)))),
-        }
+    /// Returns true if the compared records of a source start after the offset at which its progress continues.
+    fn has_deleted_originals(&self, partition: &TopicPartition, source: &DigestList) -> bool {
+        source.start > self.progress(partition).map_or(0, |known| known.next)
     }
 
     /// Adds the equal records to the progress, as if this run had written them. Also records where the partition continues,
@@ -405,62 +474,80 @@ impl ClusterCopy {
         comparison: &Comparison,
     ) {
         let index = partition.partition.0;
-        let log = self.logs[partition].clone();
         let pairing = &comparison.pairing;
-        let mapping = &pairing.mapping;
-        let has_deleted_originals = source.start > self.progress(partition).map_or(0, |known| known.next);
+        let has_deleted_all_originals = pairing.equal == 0 && self.has_deleted_originals(partition, source);
 
-        // Without earlier progress, the start of the copy follows from the comparison.
         if self.progress(partition).is_none() {
-            let (first_source, first_target) = mapping
-                .start()
-                .unwrap_or((source.start, if has_deleted_originals { log.end } else { log.start }));
-            let lacks_first_records = pairing.source.before.count > 0 && comparison.has_missing();
-            let source_start = if lacks_first_records { first_source } else { source.start };
-            let target_start = if has_deleted_originals || pairing.foreign.before.count > 0 {
-                first_target
-            } else {
-                log.start
-            };
-            self.record(
-                partition,
-                Entry::At { partition: index, source: source_start, target: target_start },
-            );
-            if pairing.has_unmarked_copies
-                && let Some((_, target)) = mapping.end()
-            {
-                self.record(partition, Entry::Adopted { partition: index, target });
-            }
+            self.record_start_of_copy(partition, source, comparison);
         }
-
-        for (run, target) in &mapping.0 {
+        for (run, target) in &pairing.mapping.0 {
             self.record(partition, Entry::Written { partition: index, runs: vec![*run], target: *target });
         }
 
-        let next = mapping.end().map_or(source.start, |(source_end, _)| source_end);
+        let next = pairing.mapping.end().map_or(source.start, |(source_end, _)| source_end);
         let has_records_to_copy = pairing.source.after.count > 0;
-        if has_records_to_copy || (pairing.equal == 0 && has_deleted_originals) {
+        let has_later_records_in_target = pairing.own.after.count + pairing.foreign.after.count > 0;
+        if has_records_to_copy || has_deleted_all_originals {
             self.topic_mut(partition).has_other_records |= pairing.foreign.after.count > 0;
             self.continue_after_all(partition, next);
-        } else if pairing.own.after.count + pairing.foreign.after.count > 0 {
+        } else if has_later_records_in_target {
             // Nothing is left to copy. The later records stay unknown, because a newer source may have them.
-            let target = self.progress(partition).map_or(log.start, |known| known.target_end);
-            self.record(
-                partition,
-                Entry::At { partition: index, source: self.selected(partition).end, target },
-            );
+            let source_end = self.selected(partition).end;
+            let copies_end =
+                self.progress(partition).map_or(self.logs[partition].start, |known| known.target_end);
+            self.record(partition, Entry::At { partition: index, source: source_end, target: copies_end });
         } else {
             self.continue_after_all(partition, next);
         }
 
-        // The sequence of this copy's last batch continues if that batch ends the log, or if the copy appends.
-        let last_own_batch = target.own_end.filter(|(_, end)| *end == log.end || self.options.appends);
-        let mark = self.topics[&*partition.topic].progress.mark;
-        let sequence = last_own_batch.map_or(mark.sequence_at(log.end), |(sequence, _)| sequence);
-        self.record(partition, Entry::producer(index, sequence));
+        self.record_next_sequence(partition, target);
         self.record_leader_epoch(partition);
         self.topic_mut(partition).is_continued = true;
         self.discovered.insert(partition.clone());
+    }
+
+    /// Records the offsets at which the copy of a partition without progress has started, as the comparison shows them.
+    fn record_start_of_copy(
+        &mut self,
+        partition: &TopicPartition,
+        source: &DigestList,
+        comparison: &Comparison,
+    ) {
+        let index = partition.partition.0;
+        let log = self.logs[partition].clone();
+        let pairing = &comparison.pairing;
+        let has_deleted_originals = self.has_deleted_originals(partition, source);
+
+        // Each side starts at its first record, unless the records before the first pair are not part of the copy.
+        let (source_start, target_start) = match pairing.mapping.start() {
+            Some((first_original, first_copy)) => {
+                let has_uncopied_start = pairing.source.before.count > 0 && comparison.has_missing();
+                let has_unrelated_start = has_deleted_originals || pairing.foreign.before.count > 0;
+                let source_start = if has_uncopied_start { first_original } else { source.start };
+                let target_start = if has_unrelated_start { first_copy } else { log.start };
+                (source_start, target_start)
+            }
+            None if has_deleted_originals => (source.start, log.end),
+            None => (source.start, log.start),
+        };
+        self.record(partition, Entry::At { partition: index, source: source_start, target: target_start });
+
+        if pairing.has_unmarked_copies
+            && let Some((_, target)) = pairing.mapping.end()
+        {
+            self.record(partition, Entry::Adopted { partition: index, target });
+        }
+    }
+
+    /// Records the producer sequence of the next batch. That of this copy's last batch continues if the batch ends the log,
+    /// or if the copy appends.
+    fn record_next_sequence(&mut self, partition: &TopicPartition, target: &DigestList) {
+        let log_end = self.logs[partition].end;
+        let sequence = match target.own_end {
+            Some((sequence, batch_end)) if batch_end == log_end || self.options.appends => sequence,
+            _ => self.topics[&*partition.topic].progress.mark.sequence_at(log_end),
+        };
+        self.record(partition, Entry::producer(partition.partition.0, sequence));
     }
 
     /// Gives a partition another producer id if the broker has forgotten or never accepted the current one.

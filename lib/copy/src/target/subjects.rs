@@ -13,7 +13,7 @@ use super::ClusterCopy;
 use crate::convert::Purpose;
 use crate::losses::Difference;
 use crate::reader::ReadStep;
-use crate::schemas::{SchemaCopy, StrayIds, TargetSchemas, changed_keys};
+use crate::schemas::{SchemaCopy, SourceSchemas, StrayIds, TargetSchemas, changed_keys};
 
 impl ClusterCopy {
     /// Loads the subjects of the topics, and plans the changes in the `registry` of the target. Drops topics whose schemas
@@ -35,50 +35,64 @@ impl ClusterCopy {
         }
 
         for name in self.topics.keys().cloned().collect::<Vec<_>>() {
+            let loaded = schemas.load_topic(&name).await;
             // Without a registry in the target, the schemas are needed only for the warning.
-            if let (Err(error), Some(_)) = (schemas.load_topic(&name).await, &registry) {
+            if let Err(error) = loaded
+                && registry.is_some()
+            {
                 self.drop_topic(&name, Failure::of_command(&error));
             }
         }
-
         let Some(registry) = registry else {
-            let subjects: Vec<_> = self
-                .topics
-                .keys()
-                .flat_map(|name| RecordField::BOTH.map(|field| field.subject(name)))
-                .collect();
-            if schemas.stored.iter().any(|stored| subjects.contains(&stored.subject)) {
-                let message =
-                    "the target has no schema registry, so the records keep the schema ids of the source";
-                let hint = "set schema.registry.url for the target, or accept this with --no-schemas";
-                let failure = Failure::new("SCHEMAS_NOT_COPIED", "", message).hint(hint);
-                self.tally.differ([Difference::Loss(failure)], observer);
-            } else {
-                // Records may still use subjects with other names.
-                self.source.converter.stray_ids = Some(StrayIds::for_target());
-            }
+            self.report_missing_registry(&schemas, observer);
             return Ok(());
         };
 
         let names = self.topics.iter().map(|(name, topic)| (name.as_str(), topic.name.as_str()));
         let mut target = TargetSchemas::new(registry, names);
         target.rewrites_keys = self.options.rewrites_keys;
+        self.drop_topics_with_changing_keys(&schemas, &mut target).await?;
 
-        // A new schema id changes the bytes of a key, which the user must allow.
+        self.schema_changes = target.plan(&schemas).await?;
+        self.source.converter.schemas = Some(SchemaCopy::new(schemas, Some(target)));
+        Ok(())
+    }
+
+    /// Reports that the target has no registry for the subjects of the topics. If they have no subjects, starts a search
+    /// for schema ids in the records instead.
+    fn report_missing_registry(&mut self, schemas: &SourceSchemas, observer: &mut dyn Observer) {
+        let subjects: Vec<_> =
+            self.topics.keys().flat_map(|name| RecordField::BOTH.map(|field| field.subject(name))).collect();
+        if schemas.stored.iter().any(|stored| subjects.contains(&stored.subject)) {
+            let message =
+                "the target has no schema registry, so the records keep the schema ids of the source";
+            let hint = "set schema.registry.url for the target, or accept this with --no-schemas";
+            let failure = Failure::new("SCHEMAS_NOT_COPIED", "", message).hint(hint);
+            self.tally.differ([Difference::Loss(failure)], observer);
+        } else {
+            // Records may still use subjects with other names.
+            self.source.converter.stray_ids = Some(StrayIds::for_target());
+        }
+    }
+
+    /// Drops the topics whose keys would get a new schema id. That changes their bytes, which the user must allow.
+    async fn drop_topics_with_changing_keys(
+        &mut self,
+        schemas: &SourceSchemas,
+        target: &mut TargetSchemas,
+    ) -> Result<(), OpsError> {
         let mut changing_key_ids = BTreeMap::new();
         if !self.options.rewrites_keys {
             for name in self.topics.keys() {
-                let ids = target.changing_ids(&schemas, &RecordField::Key.subject(name)).await?;
+                let ids = target.changing_ids(schemas, &RecordField::Key.subject(name)).await?;
                 changing_key_ids.insert(name.clone(), ids);
             }
         }
+
         for (name, id) in self.find_keys(&changing_key_ids).await? {
             target.leave_out(&name);
             self.drop_topic(&name, Failure::of_command(&changed_keys(&name, id)));
         }
-
-        self.schema_changes = target.plan(&schemas).await?;
-        self.source.converter.schemas = Some(SchemaCopy::new(schemas, Some(target)));
         Ok(())
     }
 

@@ -228,9 +228,7 @@ impl ClusterCopy {
         self.validate(sources.to_vec(), observer).await
     }
 
-    /// Lets the cluster check new topics, and adds the retention of the source where the defaults keep less. A topic that it
-    /// rejects loses the configs of other releases and vendors, or the replicas for which it has no brokers. Only the cluster
-    /// knows that number: KRaft also uses brokers that are down.
+    /// Lets the cluster check the new topics of these sources. A definition that is changed in response is checked again.
     async fn validate(
         &mut self,
         mut sources: Vec<String>,
@@ -240,64 +238,88 @@ impl ClusterCopy {
         let mut warnings = Vec::new();
         let brokers = i16::try_from(self.client.view().brokers().count()).unwrap_or(i16::MAX);
 
-        // Each topic that is changed below returns to `sources`, and is validated again in the next round.
         while !sources.is_empty() {
             let new_topics: Vec<NewTopic> =
                 sources.drain(..).filter_map(|name| self.topics.get(&name)?.new.clone()).collect();
             let validate_only = true;
             for (name, result) in self.client.create_topics(&new_topics, validate_only).await? {
                 let Some(source) = by_target.get(&name) else { continue };
-                let wanted = self.wanted_configs(source);
-                let Some(TargetTopic { new: Some(new), configs, .. }) = self.topics.get_mut(source) else {
-                    continue;
+                let is_changed = match result {
+                    Ok(created) => self.add_retention_of_source(source, created.configs),
+                    Err(error) => self.adapt_or_drop(source, &error, brokers, &mut warnings),
                 };
-                let is_foreign = |(key, value): &(&String, &String)| {
-                    is_foreign_config(key, value) && !self.options.configs.contains_key(*key)
-                };
-                let foreign: Vec<String> =
-                    new.configs.iter().filter(is_foreign).map(|(key, _)| key.clone()).collect();
-
-                match result {
-                    Ok(created) => {
-                        let mut retention = retention_of_source(&created.configs, &wanted);
-                        retention.retain(|key, _| !new.configs.contains_key(key));
-                        *configs =
-                            if created.configs.is_empty() { new.configs.clone() } else { created.configs };
-                        if !retention.is_empty() {
-                            new.configs.extend(retention);
-                            sources.push(source.clone());
-                        }
-                    }
-                    Err(error) if error.code() == Some(ErrorCode::INVALID_CONFIG) && !foreign.is_empty() => {
-                        new.configs.retain(|key, _| !foreign.contains(key));
-                        warnings.push(format!(
-                            "{name} does not get {}, which the target rejects",
-                            foreign.join(", ")
-                        ));
-                        sources.push(source.clone());
-                    }
-                    Err(error)
-                        if error.code() == Some(ErrorCode::INVALID_REPLICATION_FACTOR)
-                            && self.options.replication_factor.is_none()
-                            && new.replication_factor > Some(brokers) =>
-                    {
-                        let usual = new.replication_factor.replace(brokers).unwrap_or_default();
-                        let running = counted(brokers, "running broker");
-                        warnings.push(format!(
-                            "{name} gets {brokers} instead of {usual} replicas, as the target has {running}"
-                        ));
-                        sources.push(source.clone());
-                    }
-                    Err(error) => {
-                        let failure = not_created(new, &error);
-                        self.drop_topic(source, failure);
-                    }
+                if is_changed {
+                    sources.push(source.clone());
                 }
             }
         }
 
         warn_each(observer, warnings);
         Ok(())
+    }
+
+    /// Stores the configs that the cluster has `reported` for a valid new topic, and adds the retention of the source where
+    /// they keep less. Returns true if that changes the definition.
+    fn add_retention_of_source(&mut self, source: &str, reported: TopicConfigs) -> bool {
+        let wanted = self.wanted_configs(source);
+        let Some(TargetTopic { new: Some(new), configs, .. }) = self.topics.get_mut(source) else {
+            return false;
+        };
+
+        let mut retention = retention_of_source(&reported, &wanted);
+        retention.retain(|key, _| !new.configs.contains_key(key));
+        *configs = if reported.is_empty() { new.configs.clone() } else { reported };
+
+        let is_changed = !retention.is_empty();
+        new.configs.extend(retention);
+        is_changed
+    }
+
+    /// Changes a new topic that the cluster has rejected, and returns true. If no change can help, drops it instead.
+    ///
+    /// The topic loses the configs of other releases and vendors, or the replicas beyond the number of running `brokers`.
+    /// The replicas are not limited in advance, because KRaft also uses brokers that are down.
+    fn adapt_or_drop(
+        &mut self,
+        source: &str,
+        error: &kr_client::Error,
+        brokers: i16,
+        warnings: &mut Vec<String>,
+    ) -> bool {
+        let Some(TargetTopic { name, new: Some(new), .. }) = self.topics.get_mut(source) else {
+            return false;
+        };
+
+        // The user's own choices are never changed.
+        let is_foreign = |(key, value): &(&String, &String)| {
+            is_foreign_config(key, value) && !self.options.configs.contains_key(*key)
+        };
+        let foreign: Vec<String> =
+            new.configs.iter().filter(is_foreign).map(|(key, _)| key.clone()).collect();
+        let may_lose_replicas =
+            self.options.replication_factor.is_none() && new.replication_factor > Some(brokers);
+
+        match error.code() {
+            Some(ErrorCode::INVALID_CONFIG) if !foreign.is_empty() => {
+                new.configs.retain(|key, _| !foreign.contains(key));
+                warnings
+                    .push(format!("{name} does not get {}, which the target rejects", foreign.join(", ")));
+                true
+            }
+            Some(ErrorCode::INVALID_REPLICATION_FACTOR) if may_lose_replicas => {
+                let usual = new.replication_factor.replace(brokers).unwrap_or_default();
+                let running = counted(brokers, "running broker");
+                warnings.push(format!(
+                    "{name} gets {brokers} instead of {usual} replicas, as the target has {running}"
+                ));
+                true
+            }
+            _ => {
+                let failure = not_created(new, error);
+                self.drop_topic(source, failure);
+                false
+            }
+        }
     }
 
     /// Stores the descriptions of the targets that exist, each given with the name of its source. Drops internal topics, and

@@ -18,10 +18,12 @@ use tokio::sync::mpsc;
 use super::ClusterCopy;
 use super::failures::{lost_records, not_written, other_records};
 use super::progress::{Entry, ProgressFile};
+use super::topics::TargetTopic;
 use crate::batch::{Piece, Run, take_first};
 use crate::contents::Ranges;
 use crate::convert::Purpose;
 use crate::reader::{ReadStep, Reader};
+use crate::tally::Tally;
 
 /// Size of the batches without a result at which reading pauses.
 const BUFFER_BYTES: usize = 16 * 1024 * 1024;
@@ -107,6 +109,106 @@ impl PartitionWriter {
     }
 }
 
+/// Writers of all partitions in one round of a copy.
+struct Round {
+    /// Writers by source partition.
+    writers: BTreeMap<TopicPartition, PartitionWriter>,
+    /// Source partitions by target partition.
+    sources: BTreeMap<TopicPartition, TopicPartition>,
+    /// Partitions that the target has stopped, and that the reader skips from its next step on.
+    stopped: Vec<TopicPartition>,
+    /// Size of the batches without a result.
+    buffered_bytes: usize,
+}
+
+impl Round {
+    fn new(writers: BTreeMap<TopicPartition, PartitionWriter>) -> Self {
+        let sources =
+            writers.iter().map(|(source, writer)| (writer.target.clone(), source.clone())).collect();
+        Self { writers, sources, stopped: Vec::new(), buffered_bytes: 0 }
+    }
+
+    /// Passes the batches of a piece to the producer, unless their partition has failed.
+    async fn send(
+        &mut self,
+        piece: Piece,
+        topics: &mut BTreeMap<String, TargetTopic>,
+        producer: &Producer,
+        results: &mpsc::UnboundedSender<BatchResult>,
+    ) -> Result<(), OpsError> {
+        let Some(writer) = self.writers.get_mut(&piece.partition) else { return Ok(()) };
+        let Some(topic) = topics.get_mut(&*piece.partition.topic) else { return Ok(()) };
+        if writer.failure.is_some() {
+            return Ok(());
+        }
+
+        // The records are noted before they are sent, in case this run is killed.
+        writer.queue(&piece, &mut topic.progress);
+        topic.with_progress(ProgressFile::flush)?;
+        for batch in piece.batches {
+            self.buffered_bytes += batch.bytes.len();
+            let encoded = EncodedBatch {
+                partition: writer.target.clone(),
+                bytes: batch.bytes,
+                start: writer.start,
+                results: results.clone(),
+            };
+            producer.send_batch(encoded).await?;
+        }
+        // The producer shares this thread, and would otherwise wait for the conversion of the next records.
+        tokio::task::yield_now().await;
+        Ok(())
+    }
+
+    /// Notes a result of the producer in the progress and in the tally. `appends` allows other clients to write too.
+    fn add_result(
+        &mut self,
+        result: &BatchResult,
+        topics: &mut BTreeMap<String, TargetTopic>,
+        tally: &mut Tally,
+        appends: bool,
+    ) -> Result<(), OpsError> {
+        let source = &self.sources[&result.partition];
+        let Some(writer) = self.writers.get_mut(source) else { return Ok(()) };
+        let Some(topic) = topics.get_mut(&*source.topic) else { return Ok(()) };
+
+        let bytes = writer.settle(result, &mut topic.progress, appends);
+        topic.with_progress(ProgressFile::flush)?;
+        self.buffered_bytes -= bytes;
+        if result.result.is_ok() {
+            tally.count(source, (result.count, bytes));
+        }
+        if writer.failure.is_some() {
+            self.stopped.push(source.clone());
+        }
+        Ok(())
+    }
+
+    /// Returns the source partitions that the target has stopped, with the reasons.
+    fn into_failures(self) -> Vec<(TopicPartition, Failure)> {
+        self.writers.into_iter().filter_map(|(source, writer)| Some((source, writer.failure?))).collect()
+    }
+}
+
+/// Rejection of a batch after which its partition can resume.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Conflict {
+    WrongSequence,
+    UnknownProducer,
+}
+
+impl Conflict {
+    fn of(failure: &Failure) -> Option<Self> {
+        match ErrorCode(failure.code?) {
+            ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER => Some(Self::WrongSequence),
+            ErrorCode::UNKNOWN_PRODUCER_ID
+            | ErrorCode::INVALID_PRODUCER_EPOCH
+            | ErrorCode::INVALID_PRODUCER_ID_MAPPING => Some(Self::UnknownProducer),
+            _ => None,
+        }
+    }
+}
+
 /// Reads the next step. The future owns the reader, so that it can be kept while responses are handled.
 async fn read_next(mut reader: Reader<'_>, stopped: Vec<TopicPartition>) -> (Reader<'_>, Option<ReadStep>) {
     stopped.iter().for_each(|partition| reader.stop(partition));
@@ -121,21 +223,14 @@ impl ClusterCopy {
         for round in 0..=CONFLICTS_MAX {
             let mut conflicts = BTreeMap::new();
             for (partition, failure) in self.write_round(observer).await? {
-                let may_retry = round < CONFLICTS_MAX;
-                let is_producer_unknown = match failure.code.map(ErrorCode) {
-                    Some(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) if may_retry => false,
-                    Some(
-                        ErrorCode::UNKNOWN_PRODUCER_ID
-                        | ErrorCode::INVALID_PRODUCER_EPOCH
-                        | ErrorCode::INVALID_PRODUCER_ID_MAPPING,
-                    ) if may_retry => true,
-                    _ => {
-                        self.tally.fail(partition, failure);
-                        continue;
-                    }
-                };
-                let rejected_sequence = self.progress(&partition).map(|known| known.sequence);
-                conflicts.insert(partition, (is_producer_unknown, rejected_sequence));
+                if let Some(conflict) = Conflict::of(&failure)
+                    && round < CONFLICTS_MAX
+                {
+                    let rejected_sequence = self.progress(&partition).map(|known| known.sequence);
+                    conflicts.insert(partition, (conflict, rejected_sequence));
+                } else {
+                    self.tally.fail(partition, failure);
+                }
             }
             if conflicts.is_empty() {
                 break;
@@ -143,10 +238,11 @@ impl ClusterCopy {
 
             tokio::time::sleep(CONFLICT_PAUSE * (round + 1)).await;
             self.resume(conflicts.keys().cloned().collect(), observer).await?;
-            for (partition, (is_producer_unknown, rejected_sequence)) in conflicts {
+            for (partition, (conflict, rejected_sequence)) in conflicts {
                 // If resuming found no other sequence, the broker may have forgotten the producer id.
                 if self.progress(&partition).map(|known| known.sequence) == rejected_sequence {
-                    self.replace_unknown_producer(&partition, is_producer_unknown).await?;
+                    let is_certain = conflict == Conflict::UnknownProducer;
+                    self.replace_unknown_producer(&partition, is_certain).await?;
                 }
             }
         }
@@ -195,72 +291,41 @@ impl ClusterCopy {
         observer: &mut dyn Observer,
     ) -> Result<Vec<(TopicPartition, Failure)>, OpsError> {
         let ranges = self.ranges();
-        let mut writers = self.start_writers(&ranges)?;
-        let sources: BTreeMap<_, _> =
-            writers.iter().map(|(source, writer)| (writer.target.clone(), source.clone())).collect();
+        let mut round = Round::new(self.start_writers(&ranges)?);
         self.tally.begin_progress("copying", &ranges);
 
         let options =
             ProducerOptions { delivery_timeout: self.options.delivery_timeout, ..Default::default() };
         let producer = Producer::new(&self.client, options);
-        let (sender, mut results) = mpsc::unbounded_channel::<BatchResult>();
+        let (result_sender, mut results) = mpsc::unbounded_channel::<BatchResult>();
+        // The read in progress owns the reader. There is none after the last step.
         let mut reading = Some(Box::pin(read_next(self.source.read(ranges, Purpose::Produce)?, Vec::new())));
-        // Partitions that the target has stopped, and that the reader skips from its next step on.
-        let mut stopped = Vec::new();
-        let mut buffered_bytes = 0;
 
-        while reading.is_some() || buffered_bytes > 0 {
-            let has_room = reading.is_some() && buffered_bytes < BUFFER_BYTES;
-            let read = async { reading.as_mut().expect("the branch is enabled").await };
+        while reading.is_some() || round.buffered_bytes > 0 {
+            let may_read = reading.is_some() && round.buffered_bytes < BUFFER_BYTES;
+            let next_step = async { reading.as_mut().expect("the branch is enabled").await };
             // Results come first, because they free the buffer.
-            let (result, read) = tokio::select! {
+            let (reader, step) = tokio::select! {
                 biased;
-                result = results.recv() => (result, None),
-                read = read, if has_room => (None, Some(read)),
+                result = results.recv() => {
+                    if let Some(result) = result {
+                        round.add_result(&result, &mut self.topics, &mut self.tally, self.options.appends)?;
+                    }
+                    continue;
+                }
+                read = next_step, if may_read => read,
             };
 
-            if let Some(result) = result
-                && let source = &sources[&result.partition]
-                && let Some((writer, topic)) =
-                    writers.get_mut(source).zip(self.topics.get_mut(&*source.topic))
-            {
-                let bytes = writer.settle(&result, &mut topic.progress, self.options.appends);
-                topic.with_progress(ProgressFile::flush)?;
-                buffered_bytes -= bytes;
-                if result.result.is_ok() {
-                    self.tally.count(source, (result.count, bytes));
-                }
-                if writer.failure.is_some() {
-                    stopped.push(source.clone());
-                }
-            }
-
-            let Some((reader, step)) = read else { continue };
-            // A reader that returns no step has finished.
-            reading = step.is_some().then(|| Box::pin(read_next(reader, std::mem::take(&mut stopped))));
-            if let Some(piece) = step.and_then(|step| self.tally.note(step, observer))
-                && let Some(writer) =
-                    writers.get_mut(&piece.partition).filter(|writer| writer.failure.is_none())
-                && let Some(topic) = self.topics.get_mut(&*piece.partition.topic)
-            {
-                // The records are noted before they are sent, in case this run is killed.
-                writer.queue(&piece, &mut topic.progress);
-                topic.with_progress(ProgressFile::flush)?;
-                for batch in piece.batches {
-                    buffered_bytes += batch.bytes.len();
-                    let encoded = EncodedBatch {
-                        partition: writer.target.clone(),
-                        bytes: batch.bytes,
-                        start: writer.start,
-                        results: sender.clone(),
-                    };
-                    producer.send_batch(encoded).await?;
-                }
-                // The producer shares this thread, and would otherwise wait for the conversion of the next records.
-                tokio::task::yield_now().await;
+            let Some(step) = step else {
+                reading = None;
+                continue;
+            };
+            reading = Some(Box::pin(read_next(reader, std::mem::take(&mut round.stopped))));
+            if let Some(piece) = self.tally.note(step, observer) {
+                round.send(piece, &mut self.topics, &producer, &result_sender).await?;
             }
         }
 
-        Ok(writers.into_iter().filter_map(|(source, writer)| Some((source, writer.failure?))).collect())
+        Ok(round.into_failures())
     }
 }
