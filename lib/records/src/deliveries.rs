@@ -72,6 +72,14 @@ pub(crate) enum Progress {
     Invalid,
 }
 
+/// Outcome of a record that is not known to be in its topic.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outcome {
+    Unwritten,
+    /// It may have been written.
+    Unknown,
+}
+
 struct PendingRecord {
     origin: Origin,
     raw: Bytes,
@@ -132,6 +140,19 @@ impl Deliveries {
         true
     }
 
+    /// Waits until a record is acknowledged, or none is pending.
+    pub(crate) async fn wait_for_first_success(&mut self) {
+        while self.written.is_empty() && self.wait_for_next().await {}
+    }
+
+    /// Waits until another record may be added.
+    pub(crate) async fn wait_for_room(&mut self) {
+        while self.is_full() {
+            self.wait_for_next().await;
+            self.collect_finished();
+        }
+    }
+
     /// Collects the results that are there, up to the first record that has none.
     pub(crate) fn collect_finished(&mut self) {
         while let Some(next) = self.pending.front_mut() {
@@ -163,38 +184,51 @@ impl Deliveries {
         let Some(PendingRecord { origin, raw, progress }) = self.pending.pop_front() else { return };
         self.pending_bytes -= raw.len();
 
-        // `is_unknown` is true if the record may have been written.
-        let (cause, is_unknown) = match (progress, result) {
+        let (cause, outcome) = match (progress, result) {
             (Progress::Sent(size, _), Some(Ok(ack))) => {
                 self.add_acknowledged(size.topic, ack);
                 // The record counts as not written until its transaction is committed.
                 if self.is_transactional {
-                    self.add_unconfirmed(origin, &raw, false);
+                    self.add_unconfirmed(origin, &raw, Outcome::Unwritten);
                 }
                 return;
             }
-            (Progress::Invalid, _) => return self.add_unconfirmed(origin, &raw, false),
-            (Progress::Failed(cause), _) => (Some(cause), false),
-            (Progress::Sent(..), None) => (None, !self.is_transactional),
-            (Progress::Sent(..), Some(Err(error))) if matches!(*error, Error::Closed(_)) => (None, false),
+            // The error of an invalid record ends the command, so it is not listed among the failures.
+            (Progress::Invalid, _) => return self.add_unconfirmed(origin, &raw, Outcome::Unwritten),
+            (Progress::Failed(cause), _) => (Some(cause), Outcome::Unwritten),
+            // A record without a result is a failure, so its transaction can only be aborted.
+            (Progress::Sent(..), None) if self.is_transactional => (None, Outcome::Unwritten),
+            (Progress::Sent(..), None) => (None, Outcome::Unknown),
+            (Progress::Sent(..), Some(Err(error))) if matches!(*error, Error::Closed(_)) => {
+                (None, Outcome::Unwritten)
+            }
             (Progress::Sent(size, _), Some(Err(error))) => {
                 self.has_rejections = true;
-                let is_unknown = matches!(*error, Error::Unconfirmed(_));
-                (Some(RecordFailure::Rejected(size, error)), is_unknown)
+                let is_unconfirmed = matches!(*error, Error::Unconfirmed(_));
+                let outcome = if is_unconfirmed { Outcome::Unknown } else { Outcome::Unwritten };
+                (Some(RecordFailure::Rejected(size, error)), outcome)
             }
         };
 
+        self.add_failure(&origin, cause, outcome);
+        self.add_unconfirmed(origin, &raw, outcome);
+    }
+
+    /// Lists a failed record. Only the first failures keep their cause, and the others only their position in the input.
+    fn add_failure(&mut self, origin: &Origin, cause: Option<RecordFailure>, outcome: Outcome) {
         self.has_failures = true;
-        // Only the first failures keep their cause. Of the others, only the position in the input is kept.
-        match cause {
-            Some(cause) if self.failures.len() < KEPT_FAILURES => {
+        let fails_only_with_transaction = cause.is_none() && self.is_transactional;
+        if fails_only_with_transaction {
+            return;
+        }
+
+        match (cause, outcome) {
+            (Some(cause), _) if self.failures.len() < KEPT_FAILURES => {
                 self.failures.push(FailedRecord { origin: origin.clone(), cause });
             }
-            None if self.is_transactional => {}
-            _ if is_unknown => self.more_unconfirmed.push(origin.clone()),
-            _ => self.more_unwritten.push(origin.clone()),
+            (_, Outcome::Unknown) => self.more_unconfirmed.push(origin.clone()),
+            (_, Outcome::Unwritten) => self.more_unwritten.push(origin.clone()),
         }
-        self.add_unconfirmed(origin, &raw, is_unknown);
     }
 
     fn add_acknowledged(&mut self, topic: Arc<str>, ack: Ack) {
@@ -204,7 +238,8 @@ impl Deliveries {
         written.last_offset = ack.offset.or(written.last_offset);
     }
 
-    fn add_unconfirmed(&mut self, origin: Origin, raw: &[u8], is_unknown: bool) {
+    fn add_unconfirmed(&mut self, origin: Origin, raw: &[u8], outcome: Outcome) {
+        let is_unknown = outcome == Outcome::Unknown;
         match &mut self.failed_file {
             Some(file) if is_unknown => file.add_unknown(&origin, raw),
             Some(file) => file.add(&origin, raw),

@@ -192,9 +192,15 @@ fn indent(json: &str) -> Vec<TokenLine> {
 
         let is_after_opening = matches!(previous, "{" | "[");
         let is_closing = matches!(token, "}" | "]");
-        depth = (depth + usize::from(is_after_opening)).saturating_sub(usize::from(is_closing));
+        if is_after_opening {
+            depth += 1;
+        }
+        if is_closing {
+            depth = depth.saturating_sub(1);
+        }
         // An empty `{}` or `[]` stays on one line.
-        if is_after_opening != is_closing || previous == "," {
+        let is_empty_pair = is_after_opening && is_closing;
+        if (is_after_opening || is_closing || previous == ",") && !is_empty_pair {
             next_line(&mut line, depth);
         }
 

@@ -104,26 +104,25 @@ impl RecordFeed {
                     return Err(FeedError::Unsaved);
                 }
 
-                // The producer gets its records when it is dropped.
+                // Records collect in a reservation. The producer gets them only when that is dropped, which must
+                // therefore happen before any wait for their results.
                 let mut reservation = None;
                 while let Some(input) = inputs.peek() {
-                    // Release the reserved records before waiting for their results.
-                    if taken == MAX_PENDING || deliveries.is_full() {
+                    // A large input is checked once, so that it stops early if the cluster rejects everything.
+                    let is_checkpoint = taken == MAX_PENDING;
+                    if is_checkpoint {
                         reservation = None;
+                        deliveries.wait_for_first_success().await;
                     }
-                    // Once, wait for a first success, so that a large input stops early if the cluster rejects everything.
-                    if taken == MAX_PENDING {
-                        while deliveries.written.is_empty() && deliveries.wait_for_next().await {}
-                    }
-                    while deliveries.is_full() {
-                        deliveries.wait_for_next().await;
-                        deliveries.collect_finished();
+                    if deliveries.is_full() {
+                        reservation = None;
+                        deliveries.wait_for_room().await;
                     }
 
                     if deliveries.must_abort() {
                         return Ok(());
                     }
-                    if taken == MAX_PENDING && deliveries.has_only_rejections() {
+                    if is_checkpoint && deliveries.has_only_rejections() {
                         return Err(FeedError::OnlyRejections);
                     }
 

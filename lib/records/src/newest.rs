@@ -46,6 +46,7 @@ pub struct Newest<T> {
 
 /// Returns the newest records of partitions, ignoring the start and end positions of the plans.
 ///
+/// Each partition is read backwards in growing windows, until `count` of its records are selected or none is left.
 /// `select` returns what to keep of a record, or `None` if the record does not count.
 pub async fn find<T>(
     client: &Client,
@@ -58,9 +59,9 @@ pub async fn find<T>(
         Newest { records: Vec::new(), ends: BTreeMap::new(), lost: Vec::new(), notices: Vec::new() };
     let ranges = look_up_ranges(client, plans, options, &mut found).await;
 
-    let width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
+    let first_width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
     let mut searches: BTreeMap<TopicPartition, Search> =
-        ranges.iter().map(|range| (range.topic_partition.clone(), Search::new(range, width))).collect();
+        ranges.iter().map(|range| (range.topic_partition.clone(), Search::new(range, first_width))).collect();
     // Even without records, the result has the end offsets from the lookup.
     if count == 0 {
         return Ok(found);
@@ -80,7 +81,7 @@ pub async fn find<T>(
         let mut consumer = Consumer::new(client, options.clone());
         consumer.assign(windows);
         while let Some(event) = consumer.next_event().await? {
-            let (topic_partition, read) = match event {
+            let (topic_partition, selected_count) = match event {
                 ReadEvent::Records(chunk) => (
                     chunk.topic_partition.clone(),
                     add_records(&mut newest, &chunk, count, &mut select).await,
@@ -93,10 +94,10 @@ pub async fn find<T>(
                 ReadEvent::Delayed { .. } | ReadEvent::Grown { .. } => continue,
             };
 
-            match read {
-                Ok(matching) => {
+            match selected_count {
+                Ok(selected) => {
                     if let Some(search) = searches.get_mut(&topic_partition) {
-                        search.found += matching;
+                        search.found += selected;
                     }
                 }
                 Err(error) => {
@@ -108,7 +109,8 @@ pub async fn find<T>(
         }
     }
 
-    found.records = newest.into_sorted_vec().into_iter().rev().map(|Reverse(ranked)| ranked.record).collect();
+    let newest_first = newest.into_sorted_vec();
+    found.records = newest_first.into_iter().rev().map(|Reverse(ranked)| ranked.record).collect();
     Ok(found)
 }
 

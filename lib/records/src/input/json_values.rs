@@ -78,33 +78,44 @@ impl JsonValues {
             return JsonPart::Line;
         }
 
-        // While the input consists of lines, a newline ends a record.
-        let is_blank =
-            |byte: &&u8| byte.is_ascii_whitespace() && (**byte != b'\n' || self.place != Place::Lines);
+        // While the input consists of lines, a newline ends a record, and other blanks are part of it.
+        let has_only_lines = self.has_only_lines();
+        let is_blank = |byte: &&u8| byte.is_ascii_whitespace() && !(has_only_lines && **byte == b'\n');
         let blanks = rest.iter().take_while(is_blank).count();
-        let (place, length) = match (self.place, rest.get(blanks)) {
-            (place, _) if blanks > 0 && place != Place::Lines => (place, blanks),
-            (Place::Lines | Place::BetweenValues, Some(b'['))
-                if self.layout == JsonLayout::ValuesAndArrays =>
-            {
-                (Place::ArrayStart, blanks + 1)
-            }
-            (Place::Lines | Place::BetweenValues, _) => {
-                return match line_length() {
-                    Some(length) if !self.is_line(&rest[..length]) => self.spread_value(rest, length, is_all),
-                    _ => JsonPart::Line,
-                };
-            }
-            (_, None) if is_all => return self.invalid("the array has no closing ]".to_owned()),
-            (_, None) => return JsonPart::Incomplete,
-            (Place::ArrayStart | Place::AfterElement, Some(b']')) => (Place::BetweenValues, 1),
-            (Place::AfterElement, Some(b',')) => (Place::AfterComma, 1),
-            (Place::AfterElement, _) => return self.invalid("expected , or ] before it".to_owned()),
-            (Place::ArrayStart | Place::AfterComma, _) => return self.element(rest, is_all),
-        };
+        if blanks > 0 && !has_only_lines {
+            return JsonPart::Separator(blanks);
+        }
 
-        self.place = place;
-        JsonPart::Separator(length)
+        let is_in_array = matches!(self.place, Place::ArrayStart | Place::AfterElement | Place::AfterComma);
+        if is_in_array {
+            return self.next_in_array(rest, is_all);
+        }
+        if self.layout == JsonLayout::ValuesAndArrays && rest.get(blanks) == Some(&b'[') {
+            self.place = Place::ArrayStart;
+            return JsonPart::Separator(blanks + 1);
+        }
+        match line_length() {
+            Some(length) if !self.is_line(&rest[..length]) => self.spread_value(rest, length, is_all),
+            _ => JsonPart::Line,
+        }
+    }
+
+    /// Examines input within an array. It does not start with a blank.
+    fn next_in_array(&mut self, rest: &[u8], is_all: bool) -> JsonPart {
+        match (self.place, rest.first()) {
+            (_, None) if is_all => self.invalid("the array has no closing ]".to_owned()),
+            (_, None) => JsonPart::Incomplete,
+            (Place::ArrayStart | Place::AfterElement, Some(b']')) => {
+                self.place = Place::BetweenValues;
+                JsonPart::Separator(1)
+            }
+            (Place::AfterElement, Some(b',')) => {
+                self.place = Place::AfterComma;
+                JsonPart::Separator(1)
+            }
+            (Place::AfterElement, Some(_)) => self.invalid("expected , or ] before it".to_owned()),
+            (_, Some(_)) => self.element(rest, is_all),
+        }
     }
 
     /// Finds the end of an object or array that its first line does not close.

@@ -2,6 +2,7 @@
 
 use std::cell::LazyCell;
 use std::io::{self, Read};
+use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
@@ -12,7 +13,7 @@ use super::{
     BadInput, Cut, Input, InputEvent, InputRules, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding,
     READ_BYTES, find,
 };
-use crate::format::read::Found;
+use crate::format::read::{Found, RecordReader};
 use crate::recipe::Recipe;
 use crate::schemas::FieldMarks;
 
@@ -24,6 +25,24 @@ pub(super) const ALWAYS_READ_BYTES: usize = 1 << 20;
 const REPARSE_BYTES: usize = 8 << 20;
 
 type Parsed = (NewRecord, FieldMarks);
+
+/// Start of the buffer that can be split off.
+struct Chunk {
+    /// Its record, or the reason why that is invalid. A blank line or a separator has none.
+    record: Option<Result<Parsed, String>>,
+    /// Length in bytes, including a delimiter.
+    length: usize,
+}
+
+impl Chunk {
+    fn of(record: Result<Parsed, String>, length: usize) -> Self {
+        Self { record: Some(record), length }
+    }
+
+    fn blank(length: usize) -> Self {
+        Self { record: None, length }
+    }
+}
 
 /// Input that has been read but not yet split.
 pub(super) struct Splitter<'a> {
@@ -133,10 +152,10 @@ impl<'a> Splitter<'a> {
                 JsonPart::Line => self.cut(is_all),
                 part => self.cut_json(part, is_all),
             };
-            let Some((record, taken)) = found else { return self.refuse_long_record(is_all) };
-            let encoding = self.other_encoding(&self.buffer[self.start..self.start + taken]);
+            let Some(Chunk { record, length }) = found else { return self.refuse_long_record(is_all) };
+            let encoding = self.other_encoding(&self.buffer[self.start..self.start + length]);
             self.is_utf8_so_far &= encoding.is_none();
-            let raw = self.advance(taken);
+            let raw = self.advance(length);
             self.number += u64::from(record.is_some() || self.json.has_only_lines());
             if let Some(record) = record {
                 return Some(self.input(record.map_err(BadInput::Invalid), encoding, raw));
@@ -274,17 +293,17 @@ impl<'a> Splitter<'a> {
     }
 
     /// Splits off a part of JSON that is not a line, like [`Splitter::cut`].
-    fn cut_json(&mut self, part: JsonPart, is_all: bool) -> Option<(Option<Result<Parsed, String>>, usize)> {
+    fn cut_json(&mut self, part: JsonPart, is_all: bool) -> Option<Chunk> {
         let rest = &self.buffer[self.start..];
         match part {
-            JsonPart::Separator(length) => Some((None, length)),
+            JsonPart::Separator(length) => Some(Chunk::blank(length)),
             JsonPart::Value(length) => {
                 self.copies.extend_from_slice(&rest[..length]);
-                Some((Some(self.recipe.record(self.copies.split().freeze())), length))
+                Some(Chunk::of(self.recipe.record(self.copies.split().freeze()), length))
             }
             JsonPart::Invalid(reason) => {
                 self.is_lost = !is_all;
-                Some((Some(Err(reason)), rest.len()))
+                Some(Chunk::of(Err(reason), rest.len()))
             }
             JsonPart::Line | JsonPart::Incomplete => {
                 if rest.len() >= self.reparse_at {
@@ -295,71 +314,88 @@ impl<'a> Splitter<'a> {
         }
     }
 
-    /// Splits off a record or a blank line, and returns it with its length in bytes. A blank line has no record. Returns
-    /// `None` if the buffer has no complete one. `is_all` is true if no more input follows.
-    fn cut(&mut self, is_all: bool) -> Option<(Option<Result<Parsed, String>>, usize)> {
-        let rest = &self.buffer[self.start..];
-        let mut copy = |bytes: &[u8]| {
-            self.copies.extend_from_slice(bytes);
-            self.copies.split().freeze()
-        };
-        let mut record = |line: &[u8]| (!self.recipe.skips(line)).then(|| self.recipe.record(copy(line)));
+    /// Splits off a record or a blank line. Returns `None` if the buffer has no complete one. `is_all` is true if no more
+    /// input follows.
+    fn cut(&mut self, is_all: bool) -> Option<Chunk> {
+        match self.cut {
+            Cut::Delimiter(delimiter) => self.cut_at_delimiter(delimiter, is_all),
+            Cut::Format(format) => self.cut_by_format(format, is_all),
+            // A file is exactly one record, even if it is empty.
+            Cut::File if is_all && self.number == 0 => {
+                let whole = self.start..self.buffer.len();
+                let length = whole.len();
+                Some(Chunk::of(self.parse(whole), length))
+            }
+            Cut::File => None,
+        }
+    }
 
-        Some(match self.cut {
-            Cut::Delimiter(delimiter) => {
-                let from = self.searched.max(self.start);
-                match find(&self.buffer[from..], delimiter) {
-                    Some(at) => {
-                        let end = from + at;
-                        let line = &self.buffer[self.start..end];
-                        let line =
-                            if self.has_returns { line.strip_suffix(b"\r").unwrap_or(line) } else { line };
-                        (record(line), end + delimiter.len() - self.start)
-                    }
-                    // A single line that contains CR has the line ends of an old Mac.
-                    None if is_all && self.has_returns && self.number == 0 && has_inner_return(rest) => {
-                        (Some(Err(OLD_MAC.to_owned())), rest.len())
-                    }
-                    None if is_all && !rest.is_empty() => (record(rest), rest.len()),
-                    None => {
-                        // The end of the buffer may hold the start of a delimiter.
-                        self.searched = self.buffer.len().saturating_sub(delimiter.len() - 1);
-                        return None;
-                    }
-                }
+    fn cut_at_delimiter(&mut self, delimiter: &[u8], is_all: bool) -> Option<Chunk> {
+        let from = self.searched.max(self.start);
+        if let Some(at) = find(&self.buffer[from..], delimiter) {
+            let mut line = self.start..from + at;
+            let length = line.len() + delimiter.len();
+            if self.has_returns && self.buffer[line.clone()].ends_with(b"\r") {
+                line.end -= 1;
             }
-            Cut::File if is_all => {
-                // An empty file is a single empty record.
-                if self.number > 0 {
-                    return None;
-                }
-                (Some(self.recipe.record(copy(rest))), rest.len())
+            return Some(Chunk { record: self.parse_line(line), length });
+        }
+
+        let rest = &self.buffer[self.start..];
+        let length = rest.len();
+        if !is_all || rest.is_empty() {
+            // The end of the buffer may hold the start of a delimiter.
+            self.searched = self.buffer.len().saturating_sub(delimiter.len() - 1);
+            return None;
+        }
+
+        // A single line that contains CR has the line ends of an old Mac.
+        let is_only_line = self.number == 0;
+        if self.has_returns && is_only_line && has_inner_return(rest) {
+            return Some(Chunk::of(Err(OLD_MAC.to_owned()), length));
+        }
+        Some(Chunk { record: self.parse_line(self.start..self.buffer.len()), length })
+    }
+
+    fn cut_by_format(&mut self, format: &RecordReader, is_all: bool) -> Option<Chunk> {
+        let rest = &self.buffer[self.start..];
+        if rest.is_empty() {
+            return None;
+        }
+        // Parsing a long, incomplete record again after each read would take quadratic time.
+        if !is_all && rest.len() < self.reparse_at && self.exceeded_limit().is_none() {
+            return None;
+        }
+
+        match format.read(rest, is_all) {
+            Ok(Found::Incomplete) => {
+                self.reparse_at = reparse_length(rest.len());
+                None
             }
-            Cut::File => return None,
-            Cut::Format(_) if rest.is_empty() => return None,
-            // Parsing a long, incomplete record again after each read would take quadratic time.
-            Cut::Format(_) if !is_all && rest.len() < self.reparse_at && self.exceeded_limit().is_none() => {
-                return None;
-            }
-            Cut::Format(format) => match format.read(rest, is_all) {
-                Ok(Found::Incomplete) => {
-                    self.reparse_at = reparse_length(rest.len());
-                    return None;
-                }
-                Ok(Found::Blank(taken)) => (None, taken),
-                Ok(Found::Record(fields, taken)) => (Some(self.recipe.of_fields(fields)), taken),
-                // After an invalid record, only a format of lines can find the next one.
-                Err(why) if format.reads_lines() => match find(rest, b"\n") {
-                    Some(at) => (Some(Err(why)), at + 1),
-                    None if is_all => (Some(Err(why)), rest.len()),
-                    None => return None,
-                },
-                Err(why) => {
-                    self.is_lost = !is_all;
-                    (Some(Err(why)), rest.len())
-                }
+            Ok(Found::Blank(length)) => Some(Chunk::blank(length)),
+            Ok(Found::Record(fields, length)) => Some(Chunk::of(self.recipe.of_fields(fields), length)),
+            // After an invalid record, only a format of lines can find the next one.
+            Err(why) if format.reads_lines() => match find(rest, b"\n") {
+                Some(at) => Some(Chunk::of(Err(why), at + 1)),
+                None if is_all => Some(Chunk::of(Err(why), rest.len())),
+                None => None,
             },
-        })
+            Err(why) => {
+                self.is_lost = !is_all;
+                Some(Chunk::of(Err(why), rest.len()))
+            }
+        }
+    }
+
+    /// Parses a line in the buffer, unless the recipe skips it.
+    fn parse_line(&mut self, line: Range<usize>) -> Option<Result<Parsed, String>> {
+        if self.recipe.skips(&self.buffer[line.clone()]) { None } else { Some(self.parse(line)) }
+    }
+
+    /// Makes a record from a part of the buffer.
+    fn parse(&mut self, part: Range<usize>) -> Result<Parsed, String> {
+        self.copies.extend_from_slice(&self.buffer[part]);
+        self.recipe.record(self.copies.split().freeze())
     }
 }
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use kr_client::{Header, NewRecord};
 use kr_registry::files::LocalSchema;
 use kr_registry::{Registry, Version};
@@ -183,44 +183,17 @@ impl RecordEncoder {
             }
 
             let Some(named) = self.schema_for(&record.topic, field, mark).await? else { continue };
-            let rule = &self.options.rules[field];
-            let (name, style) = match mark {
-                // The message of a line may be unknown to another schema.
-                Some(FieldMark::Decoded { message, style, .. }) => {
-                    let is_known = |name: &&String| named.schema.message(name).is_ok();
-                    (rule.message.as_ref().or(message.as_ref().filter(is_known)), *style)
-                }
-                _ => (rule.message.as_ref(), self.options.style),
+            let message = self.message_for(&named, field, mark)?;
+            let style = match mark {
+                Some(FieldMark::Decoded { style, .. }) => *style,
+                _ => self.options.style,
             };
-            let message = message(&named, field, name.map(String::as_str))?;
 
-            // Readers prefer the header, so an old one must not remain.
-            let header_count = record.headers.len();
-            record.headers.retain(|header| header.key != field.header());
-            let had_id_header = record.headers.len() < header_count;
-            let default_place = if had_id_header { IdPlace::Header } else { IdPlace::Prefix };
+            self.scratch.clear();
+            self.write_id(&named, field, &message, &mut record.headers)?;
 
             let invalid = |error| EncodeError::Data(field, error);
             let encoded = &mut self.scratch;
-            encoded.clear();
-            match (self.options.place.unwrap_or(default_place), named.id) {
-                (IdPlace::Prefix, Some(id)) => {
-                    named.schema.write_frame(id, &message, encoded).map_err(invalid)?
-                }
-                (IdPlace::Header, Some(id)) => {
-                    let mut frame = Vec::new();
-                    named
-                        .schema
-                        .write_frame(named.guid.unwrap_or(id), &message, &mut frame)
-                        .map_err(invalid)?;
-                    record.headers.push(Header { key: field.header().into(), value: Some(frame.into()) });
-                }
-                (IdPlace::Prefix | IdPlace::Header, None) if self.options.place.is_some() => {
-                    return Err(EncodeError::NoRegistry(field));
-                }
-                _ => {}
-            }
-
             match mark {
                 // The JSON was decoded with this very schema.
                 Some(FieldMark::Decoded { id, .. }) if *id == named.id => {
@@ -229,15 +202,68 @@ impl RecordEncoder {
                 Some(_) => named.schema.encode(json, &message, style, encoded).map_err(invalid)?,
                 None => encode_text(&named.schema, field, json, (&message, style), encoded)?,
             }
-
-            // Consecutive fields share one allocation.
-            if self.copies.capacity() < encoded.len() {
-                self.copies = BytesMut::with_capacity(encoded.len().max(SHARED_BYTES));
-            }
-            self.copies.extend_from_slice(encoded);
-            *json = self.copies.split().freeze();
+            *json = self.copy_of_scratch();
         }
         Ok(())
+    }
+
+    /// Returns the Protobuf message of a field: the one on the command line, or else the one that its line names.
+    fn message_for(
+        &self,
+        named: &NamedSchema,
+        field: RecordField,
+        mark: Option<&FieldMark>,
+    ) -> Result<Message, EncodeError> {
+        let of_line = match mark {
+            // The message of a line may be unknown to another schema.
+            Some(FieldMark::Decoded { message: Some(name), .. }) if named.schema.message(name).is_ok() => {
+                Some(name.as_str())
+            }
+            _ => None,
+        };
+        message(named, field, self.options.rules[field].message.as_deref().or(of_line))
+    }
+
+    /// Writes the schema id of a field to the scratch buffer as a prefix, or to the headers. Unless the user has chosen
+    /// the place, it goes into a header only if the record had one for it.
+    fn write_id(
+        &mut self,
+        named: &NamedSchema,
+        field: RecordField,
+        message: &Message,
+        headers: &mut Vec<Header>,
+    ) -> Result<(), EncodeError> {
+        // Readers prefer the header, so an old one must not remain.
+        let header_count = headers.len();
+        headers.retain(|header| header.key != field.header());
+        let had_id_header = headers.len() < header_count;
+        let default_place = if had_id_header { IdPlace::Header } else { IdPlace::Prefix };
+
+        let invalid = |error| EncodeError::Data(field, error);
+        match (self.options.place.unwrap_or(default_place), named.id) {
+            (IdPlace::Nowhere, _) => Ok(()),
+            // A schema without an id is an error only if the user has asked for the id.
+            (_, None) if self.options.place.is_some() => Err(EncodeError::NoRegistry(field)),
+            (_, None) => Ok(()),
+            (IdPlace::Prefix, Some(id)) => {
+                named.schema.write_frame(id, message, &mut self.scratch).map_err(invalid)
+            }
+            (IdPlace::Header, Some(id)) => {
+                let mut frame = Vec::new();
+                named.schema.write_frame(named.guid.unwrap_or(id), message, &mut frame).map_err(invalid)?;
+                headers.push(Header { key: field.header().into(), value: Some(frame.into()) });
+                Ok(())
+            }
+        }
+    }
+
+    /// Copies the scratch buffer into the memory that consecutive fields share.
+    fn copy_of_scratch(&mut self) -> Bytes {
+        if self.copies.capacity() < self.scratch.len() {
+            self.copies = BytesMut::with_capacity(self.scratch.len().max(SHARED_BYTES));
+        }
+        self.copies.extend_from_slice(&self.scratch);
+        self.copies.split().freeze()
     }
 
     /// Returns the type of a field that is written as a binary number.

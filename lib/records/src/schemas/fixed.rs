@@ -141,7 +141,7 @@ impl FixedDecoder {
         json: &mut Vec<u8>,
     ) -> Result<Outcome, String> {
         let FixedSchema { schema, message, .. } = &self.fixed;
-        // Avro without a frame rarely starts like one of Glue, but it can.
+        // Avro without a frame can start like a frame of AWS Glue, so a failure here is not final.
         if let Some(inner) = glue::data_of(data)
             && schema.decode(&inner, message, style, json).is_ok()
         {
@@ -149,40 +149,56 @@ impl FixedDecoder {
         }
 
         let relation = frame.ok().and_then(|frame| self.relation(topic, frame.id));
-        let mut attempt = |frame: Option<&Frame<'_>>| -> Result<Outcome, DataError> {
-            let message = match (frame, relation) {
-                (Some(frame), Some(Relation::Version(own, message))) => {
-                    own.decode_frame(frame, message, style, json)?
-                }
-                (Some(frame), _) => schema.decode_frame(frame, message, style, json)?,
-                (None, _) => schema.decode(data, message, style, json).map(|()| message.clone())?,
-            };
-            Ok(Outcome::Json { id: frame.map(|frame| frame.id), format: schema.format(), message, style })
-        };
+        let mut decode_as = |frame: Option<&Frame<'_>>| self.decode_once(data, frame, relation, style, json);
+        // If both attempts fail, the error is that of the framed one.
         let outcome = match frame {
-            Ok(frame) if self.is_unframed => attempt(None).or_else(|_| attempt(Some(&frame))),
-            Ok(frame) => attempt(Some(&frame)).or_else(|error| attempt(None).map_err(|_| error)),
-            Err(FrameError::Absent) => attempt(None),
-            Err(other) => attempt(None)
+            Ok(frame) if self.is_unframed => decode_as(None).or_else(|_| decode_as(Some(&frame))),
+            Ok(frame) => decode_as(Some(&frame)).or_else(|error| decode_as(None).map_err(|_| error)),
+            Err(FrameError::Absent) => decode_as(None),
+            Err(other) => decode_as(None)
                 .map_err(|error| DataError { reason: format!("{}; {other}", error.reason), ..error }),
         };
 
         if let Ok(Outcome::Json { id, .. }) = outcome {
-            let is_doubtful = match relation {
-                Some(Relation::Same | Relation::Version(..)) => false,
-                Some(Relation::Different) => true,
-                // Protobuf has the numbers of its fields in the data, so other versions are rarely misread.
-                Some(Relation::Unknown) | None => {
-                    schema.format() == Format::Avro
-                        && self.expected_id.is_some_and(|expected| Some(expected) != id)
-                }
-            };
-            if is_doubtful {
+            if self.may_be_misread(id, relation) {
                 self.doubtful_id = self.doubtful_id.or(id);
             }
             self.is_unframed = id.is_none();
             self.expected_id = self.expected_id.or(id);
         }
         outcome.map_err(|error| format!("the data does not match the schema: {error}"))
+    }
+
+    /// Decodes the content of a frame, or all of `data` if there is none. `relation` is that of the frame's id.
+    fn decode_once(
+        &self,
+        data: &[u8],
+        frame: Option<&Frame<'_>>,
+        relation: Option<&Relation>,
+        style: JsonStyle,
+        json: &mut Vec<u8>,
+    ) -> Result<Outcome, DataError> {
+        let FixedSchema { schema, message, .. } = &self.fixed;
+        let message = match (frame, relation) {
+            (Some(frame), Some(Relation::Version(version, message))) => {
+                version.decode_frame(frame, message, style, json)?
+            }
+            (Some(frame), _) => schema.decode_frame(frame, message, style, json)?,
+            (None, _) => schema.decode(data, message, style, json).map(|()| message.clone())?,
+        };
+        Ok(Outcome::Json { id: frame.map(|frame| frame.id), format: schema.format(), message, style })
+    }
+
+    /// Returns true if data with this id was probably written with another schema than the one that has decoded it.
+    fn may_be_misread(&self, id: Option<SchemaId>, relation: Option<&Relation>) -> bool {
+        match relation {
+            Some(Relation::Same | Relation::Version(..)) => false,
+            Some(Relation::Different) => true,
+            // Protobuf has the numbers of its fields in the data, so other versions are rarely misread.
+            Some(Relation::Unknown) | None => {
+                let is_unexpected = self.expected_id.is_some_and(|expected| Some(expected) != id);
+                self.fixed.schema.format() == Format::Avro && is_unexpected
+            }
+        }
     }
 }
