@@ -51,33 +51,38 @@ pub async fn group_positions(
         let leader = client.view().leader(&partition.topic, partition.partition);
         leader.is_some_and(|(leader, _)| silent.contains(&leader))
     };
+
+    // Each group starts with the positions that lack bounds, or with its error.
+    let mut positions: BTreeMap<String, Result<Positions, Error>> = BTreeMap::new();
     let mut to_ask = BTreeMap::new();
-    // Partitions with a silent leader, or the error of the group.
-    let mut skipped = BTreeMap::new();
     for (name, consumed) in consumed {
         match consumed {
             Ok(consumed) => {
                 let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
                     consumed.into_iter().partition(|(partition, _)| has_silent_leader(partition));
                 to_ask.insert(name.clone(), reachable);
-                skipped.insert(name, Ok(unreachable));
+                positions.insert(name, Ok(without_bounds(unreachable)));
             }
-            Err(error) => drop(skipped.insert(name, Err(error))),
+            Err(error) => drop(positions.insert(name, Err(error))),
         }
     }
 
-    let mut answered = client.positions(to_ask, Bounds::OfUnread).await;
-    let mut positions = |name: &str| -> Result<Positions, Error> {
-        let skipped = skipped.remove(name).transpose()?.unwrap_or_default().into_iter();
-        let without_bounds =
-            |(partition, committed)| (partition, Position { committed, ..Position::default() });
-        Ok(skipped.map(without_bounds).chain(answered.remove(name).unwrap_or_default()).collect())
-    };
-    let with_positions = groups.into_iter().map(|(name, group)| {
-        let group = group.map(|group| (group, positions(&name)));
-        (name, group)
-    });
-    Ok(with_positions.collect())
+    let mut answers = client.positions(to_ask, Bounds::OfUnread).await;
+    let mut described = BTreeMap::new();
+    for (name, description) in groups {
+        let mut of_group = positions.remove(&name).unwrap_or_else(|| Ok(Positions::new()));
+        if let Ok(of_group) = &mut of_group {
+            of_group.extend(answers.remove(&name).unwrap_or_default());
+        }
+        described.insert(name, description.map(|description| (description, of_group)));
+    }
+    Ok(described)
+}
+
+/// Returns positions that have only their committed offsets.
+fn without_bounds(consumed: ConsumedPartitions) -> Positions {
+    let position = |committed| Position { committed, ..Position::default() };
+    consumed.into_iter().map(|(partition, committed)| (partition, position(committed))).collect()
 }
 
 /// Looks up an offset in each partition, which may have none. Partitions whose lookup fails are left out.
@@ -103,11 +108,7 @@ pub async fn read_next_records(
     lookup: RecordLookup,
 ) {
     let mut wanted = wanted_records(observations);
-    let positions = observations.iter().flat_map(|seen| &seen.positions);
-    let open_transaction_starts: BTreeMap<TopicPartition, Offset> = positions
-        .filter(|(_, position)| position.log.stable_end < position.log.end)
-        .filter_map(|(partition, position)| Some((partition.clone(), position.log.stable_end?)))
-        .collect();
+    let open_from = open_transaction_starts(observations);
 
     let mut bytes_left = lookup.bytes;
     let mut largest_bytes = None;
@@ -116,39 +117,58 @@ pub async fn read_next_records(
             break;
         }
 
-        // A round reads one offset per partition, for as many partitions as the remaining bytes probably allow.
-        let partitions_max = (bytes_left / largest_bytes.unwrap_or(FIRST_RECORD_BYTES).max(1)).max(1);
-        let mut round: BTreeMap<TopicPartition, Offset> = BTreeMap::new();
-        for record in &wanted {
-            if round.len() < partitions_max {
-                round.entry(record.partition.clone()).or_insert(record.offset);
-            }
-        }
+        // A round reads as many partitions as the remaining bytes probably allow, but at least one.
+        let bytes_per_partition = largest_bytes.unwrap_or(FIRST_RECORD_BYTES).max(1);
+        let round = offsets_of_round(&wanted, (bytes_left / bytes_per_partition).max(1));
 
-        let found = first_records(client, &round, &open_transaction_starts).await;
-        let sizes = found.values().filter_map(|found| Some(found.as_ref().ok()?.as_ref()?.fetched_bytes));
-        bytes_left = bytes_left.saturating_sub(sizes.clone().sum());
-        largest_bytes = largest_bytes.max(sizes.max());
+        let found = first_records(client, &round, &open_from).await;
+        for record in found.values().flatten().flatten() {
+            bytes_left = bytes_left.saturating_sub(record.fetched_bytes);
+            largest_bytes = largest_bytes.max(Some(record.fetched_bytes));
+        }
 
         // One record serves all groups that are at its offset.
         for record in wanted.extract_if(.., |record| round.get(&record.partition) == Some(&record.offset)) {
-            let seen = &mut *observations[record.observation];
-            let result = found.get(&record.partition);
             // A denial matters only if the verdict depends on the record.
             if record.may_be_markers {
-                client.note_denials("timestamps of records", result);
+                client.note_denials("timestamps of records", found.get(&record.partition));
             }
-            let is_denial = |error: &Error| error.required_right().is_some();
-            let next = match result {
-                Some(Ok(next)) => next.map_or(NextRecord::Missing, NextRecord::Found),
-                Some(Err(error)) if is_denial(error) => {
-                    NextRecord::Denied { at_ms: seen.at_ms, reason: error.to_string() }
-                }
-                _ => continue,
-            };
-            seen.times.partitions.entry(record.partition).or_default().set_next(next);
+            store_next_record(observations[record.observation], record.partition, &found);
         }
     }
+}
+
+/// Returns the last stable offset of each partition that has an open transaction.
+fn open_transaction_starts(observations: &[&mut GroupObservation]) -> BTreeMap<TopicPartition, Offset> {
+    let positions = observations.iter().flat_map(|seen| &seen.positions);
+    positions
+        .filter(|(_, position)| position.log.stable_end < position.log.end)
+        .filter_map(|(partition, position)| Some((partition.clone(), position.log.stable_end?)))
+        .collect()
+}
+
+/// Returns the first wanted offset of each partition, for at most this number of partitions.
+fn offsets_of_round(wanted: &[WantedRecord], partitions_max: usize) -> BTreeMap<TopicPartition, Offset> {
+    let mut offsets = BTreeMap::new();
+    for record in wanted {
+        if offsets.len() < partitions_max {
+            offsets.entry(record.partition.clone()).or_insert(record.offset);
+        }
+    }
+    offsets
+}
+
+/// Stores the result for a partition in an observation. After any error but a denial, its record stays unknown.
+fn store_next_record(seen: &mut GroupObservation, partition: TopicPartition, found: &RecordTimes) {
+    let next = match found.get(&partition) {
+        Some(Ok(Some(record))) => NextRecord::Found(*record),
+        Some(Ok(None)) => NextRecord::Missing,
+        Some(Err(error)) if error.required_right().is_some() => {
+            NextRecord::Denied { at_ms: seen.at_ms, reason: error.to_string() }
+        }
+        Some(Err(_)) | None => return,
+    };
+    seen.times.partitions.entry(partition).or_default().set_next(next);
 }
 
 /// Finds the first record from each offset that was not aborted. `open_from` has the starts of open transactions.
@@ -172,29 +192,8 @@ async fn first_records(
 /// Adds what explains the observations: the partitions of the subscribed topics, the reasons for unknown ends, the
 /// producers that block a group, retention and quotas.
 pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
-    let without_end = |case: &GroupEvidence| -> Vec<TopicPartition> {
-        let unknown = case.second.positions.iter().filter(|(_, position)| position.log.end.is_none());
-        unknown.map(|(partition, _)| partition.clone()).collect()
-    };
-    let unknown: Vec<TopicPartition> = cases.iter().flat_map(without_end).collect();
-    let names: BTreeSet<&str> = unknown.iter().map(|partition| &*partition.topic).collect();
-    let topics: Result<Topics, Error> = match names.is_empty() {
-        true => Ok(Topics::new()),
-        false => client.describe_topics(&Vec::from_iter(names)).await.map(Topics::from_iter),
-    };
-
-    let blocked = |case: &GroupEvidence| -> Vec<TopicPartition> {
-        let is_blocked = |partition: &&TopicPartition| !case.is_provisional && stays_blocked(case, partition);
-        case.second.positions.keys().filter(is_blocked).cloned().collect()
-    };
-    let all_blocked: BTreeSet<TopicPartition> = cases.iter().flat_map(blocked).collect();
-    let mut open_transactions = BTreeMap::new();
-    for (partition, producers) in client.describe_producers(&all_blocked, None).await {
-        let mut producers = producers.unwrap_or_default();
-        producers.retain(|producer| producer.transaction_start.is_some());
-        open_transactions.insert(partition, producers);
-    }
-
+    let topics = topics_with_unknown_ends(client, cases).await;
+    let open_transactions = blocking_producers(client, cases).await;
     let (retention_ms, quotas, transactional_ids) = tokio::join!(
         retention_ms(client, cases),
         quotas(client, cases),
@@ -210,11 +209,11 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
             case.quotas.clone_from(&quotas);
         }
         case.subscribed = subscribed(&case.second);
-        case.unreadable = without_end(case)
+        case.unreadable = partitions_without_end(case)
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), why_unreadable(&partition, &topics)?)))
             .collect();
-        case.open = blocked(case)
+        case.open = blocked_partitions(case)
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), open_transactions.get(&partition)?.clone())))
             .collect();
@@ -222,6 +221,43 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
             case.transactional_ids.clone_from(&transactional_ids);
         }
     }
+}
+
+/// Returns the partitions of a group whose log end offset is unknown.
+fn partitions_without_end(case: &GroupEvidence) -> Vec<TopicPartition> {
+    let unknown = case.second.positions.iter().filter(|(_, position)| position.log.end.is_none());
+    unknown.map(|(partition, _)| partition.clone()).collect()
+}
+
+/// Describes the topics in which a log end offset is unknown.
+async fn topics_with_unknown_ends(client: &Client, cases: &[GroupEvidence]) -> Result<Topics, Error> {
+    let partitions: Vec<TopicPartition> = cases.iter().flat_map(partitions_without_end).collect();
+    let names: BTreeSet<&str> = partitions.iter().map(|partition| &*partition.topic).collect();
+    if names.is_empty() {
+        return Ok(Topics::new());
+    }
+    client.describe_topics(&Vec::from_iter(names)).await.map(Topics::from_iter)
+}
+
+/// Returns the partitions in which an open transaction keeps blocking a group.
+fn blocked_partitions(case: &GroupEvidence) -> Vec<TopicPartition> {
+    let is_blocked = |partition: &&TopicPartition| !case.is_provisional && stays_blocked(case, partition);
+    case.second.positions.keys().filter(is_blocked).cloned().collect()
+}
+
+/// Returns the producers with an open transaction in each blocked partition.
+async fn blocking_producers(
+    client: &Client,
+    cases: &[GroupEvidence],
+) -> BTreeMap<TopicPartition, Vec<ActiveProducer>> {
+    let blocked: BTreeSet<TopicPartition> = cases.iter().flat_map(blocked_partitions).collect();
+    let mut blocking = BTreeMap::new();
+    for (partition, producers) in client.describe_producers(&blocked, None).await {
+        let mut producers = producers.unwrap_or_default();
+        producers.retain(|producer| producer.transaction_start.is_some());
+        blocking.insert(partition, producers);
+    }
+    blocking
 }
 
 fn topics_with_old_records(case: &GroupEvidence) -> BTreeSet<String> {
@@ -308,6 +344,8 @@ struct WantedRecord {
     observation: usize,
     partition: TopicPartition,
     offset: Offset,
+    /// True if the group has not moved in this partition since an earlier observation.
+    is_stalled: bool,
     /// True if the lag is small and does not move, so that the verdict depends on this record.
     may_be_markers: bool,
 }
@@ -317,34 +355,52 @@ struct WantedRecord {
 fn wanted_records(observations: &[&mut GroupObservation]) -> Vec<WantedRecord> {
     let mut wanted = Vec::new();
     for (observation, seen) in observations.iter().enumerate() {
-        let mut lagging: Vec<_> =
-            seen.positions.iter().filter(|(_, position)| position.lag() > Some(0)).collect();
-        lagging.sort_by_key(|(_, position)| Reverse(position.lag()));
-
-        let unread = lagging.into_iter().filter_map(|(partition, position)| {
-            let times = seen.times.partitions.get(partition)?;
-            if times.next.is_some() || position.log.end.is_none() {
-                return None;
-            }
-            let offset = position.next_offset()?;
-            let is_stalled = times.committed.at_ms < seen.at_ms;
-            let may_be_markers = is_stalled && position.lag() <= Some(MARKERS_MAX);
-            let record = WantedRecord { observation, partition: partition.clone(), offset, may_be_markers };
-            // Unless the partition is stalled, the record would only tell the age of the lag.
-            let is_age_known = times.unread.is_some_and(|unread| unread.is_exact);
-            (is_stalled || !is_age_known).then_some((is_stalled, record))
-        });
-
-        // A partition with neither a member nor a committed offset counts as stalled.
-        let orphaned = seen.orphaned().into_iter().filter_map(|(partition, offset)| {
-            let record =
-                WantedRecord { observation, partition: partition.clone(), offset, may_be_markers: false };
-            seen.times.partitions.get(partition)?.next.is_none().then_some((true, record))
-        });
-        wanted.extend(unread.chain(orphaned).enumerate());
+        wanted.extend(wanted_by_group(observation, seen).into_iter().enumerate());
     }
 
-    // `turn` is the rank of a record within its group.
-    wanted.sort_by_key(|(turn, (is_stalled, record))| (!record.may_be_markers, !is_stalled, *turn));
-    wanted.into_iter().map(|(_, (_, record))| record).collect()
+    wanted.sort_by_key(|(rank_in_group, record)| {
+        (Reverse(record.may_be_markers), Reverse(record.is_stalled), *rank_in_group)
+    });
+    wanted.into_iter().map(|(_, record)| record).collect()
+}
+
+/// Returns the records that the observation with this index still lacks, in the order of decreasing lag.
+fn wanted_by_group(observation: usize, seen: &GroupObservation) -> Vec<WantedRecord> {
+    let mut lagging: Vec<_> =
+        seen.positions.iter().filter(|(_, position)| position.lag() > Some(0)).collect();
+    lagging.sort_by_key(|(_, position)| Reverse(position.lag()));
+
+    let mut wanted = Vec::new();
+    for (partition, position) in lagging {
+        let Some(times) = seen.times.partitions.get(partition) else { continue };
+        let is_already_read = times.next.is_some();
+        if is_already_read || position.log.end.is_none() {
+            continue;
+        }
+        let Some(offset) = position.next_offset() else { continue };
+
+        // Unless the partition is stalled, the record would only tell the age of the lag.
+        let is_stalled = times.committed.at_ms < seen.at_ms;
+        let is_age_known = times.unread.is_some_and(|unread| unread.is_exact);
+        if is_stalled || !is_age_known {
+            let may_be_markers = is_stalled && position.lag() <= Some(MARKERS_MAX);
+            let partition = partition.clone();
+            wanted.push(WantedRecord { observation, partition, offset, is_stalled, may_be_markers });
+        }
+    }
+
+    // A partition with neither a member nor a committed offset counts as stalled.
+    for (partition, offset) in seen.orphaned() {
+        if seen.times.partitions.get(partition).is_some_and(|times| times.next.is_none()) {
+            let partition = partition.clone();
+            wanted.push(WantedRecord {
+                observation,
+                partition,
+                offset,
+                is_stalled: true,
+                may_be_markers: false,
+            });
+        }
+    }
+    wanted
 }

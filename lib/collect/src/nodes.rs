@@ -121,16 +121,7 @@ impl NodeRequest {
             }
         }
 
-        // Data that the cluster does not offer is listed as such, and does not count as an error.
-        if !client.options().controllers
-            && let Ok(Ok(versions)) = timeout(NODE_WAIT, client.node_versions(Route::Any)).await
-        {
-            facts.not_offered = offered::without_api(&versions);
-        }
-        let refused: Vec<_> =
-            errors.extract_if(.., |(data, _, error)| offered::is_refusal(*data, error, &facts)).collect();
-        facts.not_offered.extend(refused.into_iter().map(|(data, ..)| data));
-        facts.not_offered.extend(offered::missing_in_answers(&facts));
+        note_not_offered(client, &mut facts, &mut errors).await;
         (facts, errors)
     }
 
@@ -231,6 +222,19 @@ async fn quorum_view(client: Client, address: Address) -> Option<QuorumView> {
     Some(QuorumView { address: address.to_string(), cluster_id, leader: quorum.leader?, voters })
 }
 
+/// Lists the data that the cluster does not offer in the facts, and removes the errors that only mean this.
+async fn note_not_offered(client: &Client, facts: &mut NodeFacts, errors: &mut Vec<(Data, String, Error)>) {
+    if !client.options().controllers
+        && let Ok(Ok(versions)) = timeout(NODE_WAIT, client.node_versions(Route::Any)).await
+    {
+        facts.not_offered = offered::without_api(&versions);
+    }
+    let refused: Vec<_> =
+        errors.extract_if(.., |(data, _, error)| offered::is_refusal(*data, error, facts)).collect();
+    facts.not_offered.extend(refused.into_iter().map(|(data, ..)| data));
+    facts.not_offered.extend(offered::missing_in_answers(facts));
+}
+
 /// Finds the controllers without the help of a leader, and tries to connect to each. Empty if no node names them.
 pub async fn probe_voters(client: &Client) -> Vec<VoterProbe> {
     let wait = client.patience(NODE_WAIT);
@@ -241,21 +245,16 @@ pub async fn probe_voters(client: &Client) -> Vec<VoterProbe> {
             .await;
     }
 
-    // The configs of brokers name the voters. The first answer that has any is used.
-    let mut asked = JoinSet::from_iter(listed.into_iter().map(|(id, _)| {
-        let client = client.clone();
-        timeout(wait, async move {
-            config_values(&client, [ConfigTarget::Broker(id)].into_iter(), VOTER_KEYS).await
-        })
-    }));
+    let brokers = listed.into_iter().map(|(id, _)| id);
+    let mut asked = ask_for_voter_configs(client, brokers, wait);
     let mut configured = Vec::new();
+    // The first answer that names any voters is used.
     while configured.is_empty()
         && let Some(answer) = asked.join_next().await
     {
-        // A broker that fails or is too slow has no values.
-        let values = answer.into_iter().flatten().flat_map(BTreeMap::into_values).next().unwrap_or_default();
-        let list = VOTER_KEYS.iter().find_map(|key| values.get(*key).filter(|list| !list.is_empty()));
-        configured.extend(list.into_iter().flat_map(|list| list.split(',')).filter_map(parse_voter));
+        if let Ok(Some(values)) = answer {
+            configured = voters_in(&values);
+        }
     }
 
     let probes = knock_all(client, configured).await;
@@ -269,6 +268,30 @@ pub async fn probe_voters(client: &Client) -> Vec<VoterProbe> {
             .await;
     }
     probes
+}
+
+/// Asks all brokers at once for their [`VOTER_KEYS`]. One that fails or is too slow has no values.
+fn ask_for_voter_configs(
+    client: &Client,
+    brokers: impl Iterator<Item = NodeId>,
+    wait: Duration,
+) -> JoinSet<Option<BTreeMap<String, String>>> {
+    let mut asked = JoinSet::new();
+    for id in brokers {
+        let client = client.clone();
+        let answer = timeout(wait, async move {
+            config_values(&client, [ConfigTarget::Broker(id)].into_iter(), VOTER_KEYS).await
+        });
+        asked.spawn(async move { answer.await.ok()?.into_values().next() });
+    }
+    asked
+}
+
+/// Returns the voters in the first of the [`VOTER_KEYS`] that is not empty.
+fn voters_in(configs: &BTreeMap<String, String>) -> Vec<(Option<NodeId>, Address)> {
+    let list = VOTER_KEYS.iter().find_map(|key| configs.get(*key).filter(|list| !list.is_empty()));
+    let Some(list) = list else { return Vec::new() };
+    list.split(',').filter_map(parse_voter).collect()
 }
 
 /// Parses `ID@HOST:PORT` or `HOST:PORT`.

@@ -77,28 +77,8 @@ impl<'a> GroupSurvey<'a> {
         let mut suspects = Vec::new();
         for names in names.chunks(BATCH) {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
-
-            // The first offsets since two points in time show how old the unread records are.
-            let just_written_ms = |seen: &GroupObservation| seen.at_ms - JUST_WRITTEN_MS;
-            let recent_lookups = lookups_at(seen.iter(), recent_ms);
-            let just_written_lookups =
-                lookups_at(seen.iter().filter(|seen| seen.group.members.is_empty()), just_written_ms);
-            let mut stopped: Vec<_> = seen.iter_mut().filter(|seen| seen.group.members.is_empty()).collect();
-            let (recent, just_written, ()) = tokio::join!(
-                self.first_offsets(&recent_lookups),
-                self.first_offsets(&just_written_lookups),
-                read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS })
-            );
-
             // Suspects are watched after the last batch. The other groups are judged from this one observation.
-            suspects.extend(seen.extract_if(.., |seen| {
-                let first_offsets = if is_new_backlog(seen) {
-                    &just_written[&just_written_ms(seen)]
-                } else {
-                    &recent[&recent_ms(seen)]
-                };
-                is_suspect(seen, first_offsets)
-            }));
+            suspects.extend(self.take_suspects(&mut seen).await);
 
             let mut cases: Vec<_> = seen
                 .into_iter()
@@ -115,6 +95,34 @@ impl<'a> GroupSurvey<'a> {
         // These were deleted since they were listed.
         self.unread.retain(|(_, error)| error.code() != Some(ErrorCode::GROUP_ID_NOT_FOUND));
         Ok(summaries)
+    }
+
+    /// Removes and returns the groups that one observation cannot clear. To tell how old the unread records are, looks up
+    /// the first offsets since a recent time. Also reads the first unread records of groups without members.
+    async fn take_suspects(&self, observations: &mut Vec<GroupObservation>) -> Vec<GroupObservation> {
+        let is_stopped = |seen: &GroupObservation| seen.group.members.is_empty();
+        let just_written_ms = |seen: &GroupObservation| seen.at_ms - JUST_WRITTEN_MS;
+        let recent_lookups = lookups_at(observations.iter(), recent_ms);
+        let just_written_lookups =
+            lookups_at(observations.iter().filter(|seen| is_stopped(seen)), just_written_ms);
+
+        let mut stopped: Vec<_> = observations.iter_mut().filter(|seen| is_stopped(seen)).collect();
+        let (recent, just_written, ()) = tokio::join!(
+            self.first_offsets(&recent_lookups),
+            self.first_offsets(&just_written_lookups),
+            read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS })
+        );
+
+        let suspects = observations.extract_if(.., |seen| {
+            // A new backlog may be a single burst, so it counts as growing only if records have just been written.
+            let first_offsets = if is_new_backlog(seen) {
+                &just_written[&just_written_ms(seen)]
+            } else {
+                &recent[&recent_ms(seen)]
+            };
+            is_suspect(seen, first_offsets)
+        });
+        suspects.collect()
     }
 
     /// Looks up the first offset since each time in its partitions.
