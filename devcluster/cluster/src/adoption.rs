@@ -230,24 +230,8 @@ fn plan_adopted(
     earlier: Option<&State>,
     taken: &BTreeSet<u16>,
 ) -> Result<Plan, PlanError> {
-    let count =
-        |has_role: fn(Roles) -> bool| adopted.nodes.iter().filter(|node| has_role(node.roles)).count();
-    let brokers = count(Roles::is_broker);
-    let mut separate = Spec {
-        nodes: Some(brokers as u32),
-        controllers: Some(count(Roles::is_controller) as u32),
-        layout: Some(Layout::Separate),
-        log_dirs: Some(adopted.log_dirs),
-        copy_of: Some(adopted.cluster_id.clone()),
-        node_properties: BTreeMap::new(),
-        ..spec.clone()
-    };
-    if let Some(earlier) = earlier {
-        separate.properties = earlier.properties.clone().into_iter().chain(spec.properties.clone()).collect();
-        separate.profile = spec.profile.or(Some(earlier.profile));
-        separate.secure = earlier.secure;
-        separate.port = spec.port.or(Some(0));
-    }
+    let brokers = adopted.nodes.iter().filter(|node| node.roles.is_broker()).count();
+    let separate = spec_with_separate_roles(spec, adopted, earlier);
 
     // A plan with separate roles has one port rule for each broker and each controller. The adopted nodes replace its
     // nodes, and take these rules in order.
@@ -256,30 +240,25 @@ fn plan_adopted(
     let mut broker_ports = for_brokers.iter().filter_map(|planned| planned.broker_port);
     let mut controller_ports = for_controllers.iter().filter_map(|planned| planned.controller_port);
 
-    let plan_node = |AdoptedNode { id, roles, rack }: &AdoptedNode| {
-        let earlier_node = if spec.port.is_none() {
-            earlier.and_then(|state| state.nodes.iter().find(|node| node.id == *id))
-        } else {
-            None
-        };
-        let broker_rule = roles.is_broker().then(|| broker_ports.next()).flatten();
-        let controller_rule = roles.is_controller().then(|| controller_ports.next()).flatten();
-        let earlier_broker_port = earlier_node.map_or(0, |node| node.broker_port);
-        let earlier_controller_port = earlier_node.map_or(0, |node| node.controller_port);
-        NodePlan {
-            node: NodeState {
-                id: *id,
-                roles: *roles,
-                rack: rack.clone(),
-                broker_port: 0,
-                listener_ports: earlier_node.map(|node| node.listener_ports.clone()).unwrap_or_default(),
-                controller_port: 0,
-            },
-            broker_port: broker_rule.map(|rule| keep_port(earlier_broker_port, rule)),
-            controller_port: controller_rule.map(|rule| keep_port(earlier_controller_port, rule)),
+    let mut nodes = Vec::new();
+    for AdoptedNode { id, roles, rack } in &adopted.nodes {
+        let mut planned = NodePlan::new(*id, *roles);
+        planned.node.rack.clone_from(rack);
+        if roles.is_broker() {
+            planned.broker_port = broker_ports.next();
         }
-    };
-    plan.nodes = adopted.nodes.iter().map(plan_node).collect();
+        if roles.is_controller() {
+            planned.controller_port = controller_ports.next();
+        }
+        if spec.port.is_none()
+            && let Some(earlier_node) = earlier.and_then(|state| state.node(*id))
+        {
+            keep_ports(&mut planned, earlier_node);
+            planned.node.listener_ports.clone_from(&earlier_node.listener_ports);
+        }
+        nodes.push(planned);
+    }
+    plan.nodes = nodes;
 
     plan.state.is_copy = earlier.is_none_or(|earlier| earlier.is_copy);
     plan.state.is_imported = earlier.is_none_or(|earlier| earlier.is_imported);
@@ -295,6 +274,35 @@ fn plan_adopted(
     Ok(plan)
 }
 
+/// Returns the options for a new cluster with as many brokers and controllers as the adopted nodes have, each in a node
+/// of its own, and with the settings of `earlier`.
+fn spec_with_separate_roles(spec: &Spec, adopted: &AdoptedNodes, earlier: Option<&State>) -> Spec {
+    let count =
+        |has_role: fn(Roles) -> bool| adopted.nodes.iter().filter(|node| has_role(node.roles)).count();
+    let mut separate = Spec {
+        nodes: Some(count(Roles::is_broker) as u32),
+        controllers: Some(count(Roles::is_controller) as u32),
+        layout: Some(Layout::Separate),
+        log_dirs: Some(adopted.log_dirs),
+        copy_of: Some(adopted.cluster_id.clone()),
+        node_properties: BTreeMap::new(),
+        ..spec.clone()
+    };
+    if let Some(earlier) = earlier {
+        separate.properties = earlier.properties.clone().into_iter().chain(spec.properties.clone()).collect();
+        separate.profile = spec.profile.or(Some(earlier.profile));
+        separate.secure = earlier.secure;
+        separate.port = spec.port.or(Some(0));
+    }
+    separate
+}
+
+/// Gives the broker and controller listeners of a node the ports that they had before.
+fn keep_ports(planned: &mut NodePlan, earlier: &NodeState) {
+    planned.broker_port = planned.broker_port.map(|rule| keep_port(earlier.broker_port, rule));
+    planned.controller_port = planned.controller_port.map(|rule| keep_port(earlier.controller_port, rule));
+}
+
 /// Returns the rule that keeps a node's earlier port, or `fallback` if that port is 0, which stands for none.
 fn keep_port(earlier_port: u16, fallback: PortRule) -> PortRule {
     if earlier_port == 0 { fallback } else { PortRule::Exactly(earlier_port) }
@@ -304,11 +312,41 @@ fn keep_port(earlier_port: u16, fallback: PortRule) -> PortRule {
 ///
 /// `earlier` is the cluster that it replaces. Its id is kept, and so are its ports unless `spec` has one.
 fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan, PlanError> {
+    let state = state_of_copy(saved, earlier);
+
+    let any_port = Spec { port: Some(0), ..spec.clone() };
+    let mut plan = plan::plan(&any_port, None, Some(&state), &BTreeSet::new(), String::new())?;
+    plan.state.name.clone_from(&spec.name);
+
+    // The plan still has the ports of the saved cluster, so new ones replace them.
+    let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u32;
+    let port_spec = if spec.port.is_some() { spec } else { &any_port };
+    let first_port = plan::first_port(port_spec, brokers, &BTreeSet::new())?;
+    plan::assign_ports(&mut plan.nodes, first_port);
+
+    if spec.port.is_none()
+        && let Some(earlier) = earlier
+    {
+        let has_same_listeners =
+            earlier.properties.get("listeners") == plan.state.properties.get("listeners");
+        for planned in &mut plan.nodes {
+            let Some(earlier_node) = earlier.node(planned.node.id) else { continue };
+            keep_ports(planned, earlier_node);
+            if planned.node.roles.is_broker() && has_same_listeners {
+                planned.node.listener_ports.clone_from(&earlier_node.listener_ports);
+            }
+        }
+    }
+    Ok(plan)
+}
+
+/// Returns the state of a saved cluster with retention paused, and with the identity of `earlier` or a new one.
+fn state_of_copy(saved: &State, earlier: Option<&State>) -> State {
     let new_id = || kr_wire::ids::uuid_text(random_id());
     let cluster_id = earlier.map_or_else(new_id, |earlier| earlier.cluster_id.clone());
     // The copy keeps the certificates, so it records which cluster created their authority.
     let authority_of = saved.authority_of.clone().unwrap_or_else(|| saved.cluster_id.clone());
-    let mut template = State {
+    let mut state = State {
         authority_of: (saved.secure.is_some() && authority_of != cluster_id).then_some(authority_of),
         cluster_id,
         is_copy: earlier.is_some_and(|earlier| earlier.is_copy),
@@ -320,30 +358,6 @@ fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan
             .map(|_| earlier.and_then(|earlier| earlier.registry_port).unwrap_or(0)),
         ..saved.clone()
     };
-    properties::pause_retention(&mut template);
-
-    let any_port = Spec { port: Some(0), ..spec.clone() };
-    let mut plan = plan::plan(&any_port, None, Some(&template), &BTreeSet::new(), String::new())?;
-    plan.state.name.clone_from(&spec.name);
-    let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u32;
-    let port_spec = if spec.port.is_some() { spec } else { &any_port };
-    let first_port = plan::first_port(port_spec, brokers, &BTreeSet::new())?;
-    plan::assign_ports(&mut plan.nodes, first_port);
-
-    if spec.port.is_some() {
-        return Ok(plan);
-    }
-    let Some(earlier) = earlier else { return Ok(plan) };
-    for planned in &mut plan.nodes {
-        let Some(earlier_node) = earlier.node(planned.node.id) else { continue };
-        planned.broker_port = planned.broker_port.map(|rule| keep_port(earlier_node.broker_port, rule));
-        planned.controller_port =
-            planned.controller_port.map(|rule| keep_port(earlier_node.controller_port, rule));
-        if planned.node.roles.is_broker()
-            && earlier.properties.get("listeners") == plan.state.properties.get("listeners")
-        {
-            planned.node.listener_ports.clone_from(&earlier_node.listener_ports);
-        }
-    }
-    Ok(plan)
+    properties::pause_retention(&mut state);
+    state
 }

@@ -54,17 +54,27 @@ pub(crate) fn newest_quorum(seen: &[Seen]) -> Option<&QuorumStatus> {
 /// # Errors
 /// Fails with the reason if no controller can be elected.
 pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Seen>, String> {
-    let dynamic_quorum = newest_quorum(&running).filter(|quorum| is_dynamic(quorum));
-    // Nodes that are still starting may know other voters.
-    if running.iter().any(|seen| seen.status.is_none()) && controller(&running).is_none() {
+    // Nodes that are still starting may know other voters, so it is too early to judge the quorum.
+    let is_any_starting = running.iter().any(|seen| seen.status.is_none());
+    if is_any_starting && controller(&running).is_none() {
         return Ok(running);
     }
 
+    let electable = electable_voters(&running, controllers)?;
+    let Some(active) = controller(&electable) else { return Ok(electable) };
+    running.retain(|seen| !seen.cut_off.contains(&active));
+    Ok(running)
+}
+
+/// Returns the running voters that can reach a majority of the quorum. Fails with the reason if there are none.
+fn electable_voters(running: &[Seen], controllers: &[i32]) -> Result<Vec<Seen>, String> {
+    let dynamic_quorum = newest_quorum(running).filter(|quorum| is_dynamic(quorum));
     let is_voter =
         |seen: &&Seen| dynamic_quorum.map_or(controllers.contains(&seen.id), |quorum| seen.votes_in(quorum));
     let running_voters: Vec<&Seen> = running.iter().filter(is_voter).collect();
     let voters = dynamic_quorum.map_or(controllers.len(), |quorum| quorum.voters.len());
     let is_majority = |count: usize| count * 2 > voters;
+
     if !is_majority(running_voters.len()) {
         // The quorum lists the id of such a node, but with the directory id of its old disk.
         let has_new_disk = |seen: &&Seen| {
@@ -91,10 +101,7 @@ pub fn with_quorum(mut running: Vec<Seen>, controllers: &[i32]) -> Result<Vec<Se
     if electable.is_empty() {
         return Err("no controller can reach a majority of the quorum, because links are cut".to_owned());
     }
-
-    let Some(active) = controller(&electable) else { return Ok(electable) };
-    running.retain(|seen| !seen.cut_off.contains(&active));
-    Ok(running)
+    Ok(electable)
 }
 
 /// Describes the missing condition, or returns `None` if the cluster is ready. `running` are the nodes that should

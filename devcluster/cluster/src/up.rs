@@ -60,14 +60,7 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     let started = Instant::now();
     plan::check(spec)?;
     if spec.fresh {
-        // The options are complete, so a mistake is found before the data is deleted.
-        let listeners = plan::listeners(spec, None)?;
-        if spec.metadata.is_none() {
-            plan::plan(spec, None, None, &BTreeSet::new(), String::new())?;
-        }
-        if spec.secure.is_none() {
-            check_stores(&listeners)?;
-        }
+        check_before_wiping(spec)?;
     }
 
     let seed = spec.metadata.as_deref().map(seed).transpose()?;
@@ -100,6 +93,18 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
         let _ = cluster_dir.remove();
     }
     Ok(Up::Started(outcome?))
+}
+
+/// Finds mistakes in the options before `--fresh` deletes the data. Such a start does not depend on the existing state.
+fn check_before_wiping(spec: &Spec) -> Result<(), UpError> {
+    let listeners = plan::listeners(spec, None)?;
+    if spec.metadata.is_none() {
+        plan::plan(spec, None, None, &BTreeSet::new(), String::new())?;
+    }
+    if spec.secure.is_none() {
+        check_stores(&listeners)?;
+    }
+    Ok(())
 }
 
 /// Loads the key stores of the listeners.
@@ -245,12 +250,11 @@ pub(crate) async fn start(
     settings.first_records.splice(..0, users);
     let listeners = properties::listeners(&settings.properties)?;
     check_stores(&listeners)?;
-    let socket = publish(&cluster_dir, &mut state)?;
+    let control_socket = publish(&cluster_dir, &mut state)?;
 
-    let (commands, inbox) = mpsc::channel(COMMANDS);
-    let (notices, _) = broadcast::channel(NOTICES);
+    // The site has everything from which nodes are started, now and after a fault.
     let fault_rules = kr_node::FaultRules::default();
-    let replication = properties::replication_defaults(&state);
+    let replication_defaults = properties::replication_defaults(&state);
     let traffic = Arc::new(Traffic::with_log(logs::sink(&cluster_dir.logs(), REQUESTS_LOG)));
     let site = Site {
         cluster_dir: cluster_dir.clone(),
@@ -264,7 +268,7 @@ pub(crate) async fn start(
         fault_rules: fault_rules.clone(),
         traffic: Arc::clone(&traffic),
         settings,
-        replication: replication.clone(),
+        replication: replication_defaults.clone(),
     };
 
     if is_new && state.has_dynamic_quorum {
@@ -276,6 +280,9 @@ pub(crate) async fn start(
     let start_registry = |sockets| registry::start(sockets, &site, state.subscribe(), &listeners);
     let registry = registry_sockets.map(start_registry).transpose()?;
 
+    // The dispatcher owns the nodes. The cluster reaches them only through these channels.
+    let (commands, inbox) = mpsc::channel(COMMANDS);
+    let (notices, _) = broadcast::channel(NOTICES);
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
@@ -293,10 +300,10 @@ pub(crate) async fn start(
         traffic,
         lock: Mutex::new(Some(lock)),
         ended,
-        replication,
+        replication: replication_defaults,
         reshaping: tokio::sync::Mutex::default(),
     });
-    spawn_tasks(socket, &inner);
+    spawn_tasks(control_socket, &inner);
     Ok(Cluster::new(inner))
 }
 

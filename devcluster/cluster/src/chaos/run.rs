@@ -72,34 +72,16 @@ impl Chaos {
     pub async fn start(cluster: Cluster, schedule: Schedule) -> Self {
         let (sender, events) = mpsc::channel(EVENTS);
         let (stop, stopped) = oneshot::channel();
-        let mut player = Player {
-            cluster,
-            events: sender,
-            rules: BTreeMap::new(),
-            hits: BTreeMap::new(),
-            awaited_outage_hits: 0,
-            probe: None,
-            setup_probe: None,
-            setup: SetupRequests::default(),
-            began: None,
-        };
+        let mut player = Player::new(cluster, sender);
         let opening = player.add_opening(&schedule.round(0)).await;
-        let trigger = opening.trigger;
 
         let task = tokio::spawn(async move {
+            let first_request_probe = opening.first_request_probe;
             tokio::select! {
                 () = player.play(&schedule, opening) => {}
                 _ = stopped => {}
             }
-
-            // The first request may have come since the last poll, and must count before its trigger is removed.
-            player.notice_first_request(trigger).await;
-            // This fails if the trigger is already removed.
-            let _ = player.cluster.remove_rules(trigger.as_slice()).await;
-            player.remove_probe().await;
-            let _ = player.cluster.remove_rules(player.setup_probe.as_slice()).await;
-            player.remove_rules(|_| true).await;
-            ChaosSummary { elapsed: player.began.map(|began| began.elapsed()), hits: player.hits }
+            player.finish(first_request_probe).await
         });
         Self { events, stop, task }
     }
@@ -119,6 +101,7 @@ impl Chaos {
     }
 }
 
+/// Task that plays a schedule. It watches the requests through probes: rules without an effect that count their hits.
 struct Player {
     cluster: Cluster,
     events: mpsc::Sender<ChaosEvent>,
@@ -127,9 +110,9 @@ struct Player {
     hits: BTreeMap<ChaosKind, u64>,
     /// Hits of the outages whose retries were awaited.
     awaited_outage_hits: u64,
-    /// Id of a rule without an effect that counts these retries.
-    probe: Option<u64>,
-    /// Id of a rule without an effect that counts the [`SETUP_REQUESTS`].
+    /// Id of the probe that counts these retries.
+    retry_probe: Option<u64>,
+    /// Id of the probe that counts the [`SETUP_REQUESTS`].
     setup_probe: Option<u64>,
     setup: SetupRequests,
     began: Option<Instant>,
@@ -137,16 +120,31 @@ struct Player {
 
 /// Rules that are active before the time of the schedule starts.
 struct Opening {
-    /// Id of a rule without an effect that the first request hits.
-    trigger: Option<u64>,
+    /// Id of the probe that the first request hits.
+    first_request_probe: Option<u64>,
     /// Ids of the rules of the first steps, each with the time at which it ends.
     ends: Vec<(Duration, u64)>,
 }
 
 impl Player {
+    fn new(cluster: Cluster, events: mpsc::Sender<ChaosEvent>) -> Self {
+        Self {
+            cluster,
+            events,
+            rules: BTreeMap::new(),
+            hits: BTreeMap::new(),
+            awaited_outage_hits: 0,
+            retry_probe: None,
+            setup_probe: None,
+            setup: SetupRequests::default(),
+            began: None,
+        }
+    }
+
     /// Adds the rules that begin at time 0. They get no duration, because their time has not started yet.
     async fn add_opening(&mut self, steps: &[Step]) -> Opening {
-        let trigger = self.cluster.add_rule(times(1, &FIRST_REQUESTS, FaultAction::Delay { ms: 0 })).await;
+        let first_request_probe =
+            self.cluster.add_rule(times(1, &FIRST_REQUESTS, FaultAction::Delay { ms: 0 })).await;
         let setup_probe =
             FaultRule { times: None, ..times(1, &SETUP_REQUESTS, FaultAction::Delay { ms: 0 }) };
         self.setup_probe = self.cluster.add_rule(setup_probe).await.ok().map(|probe| probe.id);
@@ -157,12 +155,12 @@ impl Player {
             let added = self.add_rule(step.kind, FaultRule { duration_ms: None, ..rule.clone() }).await;
             ends.extend(added.ok().map(|id| (end, id)));
         }
-        Opening { trigger: trigger.ok().map(|trigger| trigger.id), ends }
+        Opening { first_request_probe: first_request_probe.ok().map(|probe| probe.id), ends }
     }
 
-    /// Starts the time if the trigger has fired, or if the command has removed it. Returns true if the time runs.
-    async fn notice_first_request(&mut self, trigger: Option<u64>) -> bool {
-        if !self.cluster.rules().await.iter().any(|rule| Some(rule.id) == trigger && rule.hits == 0) {
+    /// Starts the time if the probe was hit, or if the command has removed it. Returns true if the time runs.
+    async fn notice_first_request(&mut self, probe: Option<u64>) -> bool {
+        if !self.cluster.rules().await.iter().any(|rule| Some(rule.id) == probe && rule.hits == 0) {
             self.began.get_or_insert_with(Instant::now);
         }
         self.began.is_some()
@@ -170,33 +168,37 @@ impl Player {
 
     /// Waits for the first request, and then performs the steps of all rounds at their times. Never returns.
     async fn play(&mut self, schedule: &Schedule, opening: Opening) {
-        let Opening { trigger, ends: mut opening_ends } = opening;
-        while !self.notice_first_request(trigger).await {
+        let Opening { first_request_probe, ends: mut opening_ends } = opening;
+        while !self.notice_first_request(first_request_probe).await {
             tokio::time::sleep(REQUEST_POLL).await;
         }
-        // This fails if the trigger is already removed.
-        let _ = self.cluster.remove_rules(trigger.as_slice()).await;
+        self.remove_probe(first_request_probe).await;
         self.notice_setup().await;
 
         // The opening rules are already active and have no duration, so they are removed here when their time is up.
         opening_ends.sort();
         let mut opening_ends = opening_ends.into_iter().peekable();
-        let mut time = Duration::ZERO;
+
+        let mut schedule_time = Duration::ZERO;
         for round in 0.. {
-            // A round may have no steps.
-            advance(&mut time, Schedule::start_of(round)).await;
+            // Without this wait, the loop would spin through rounds that have no steps.
+            advance(&mut schedule_time, Schedule::start_of(round)).await;
             let steps = schedule.round(round);
-            for (index, step) in steps.iter().enumerate().filter(|(_, step)| opening_rule(step).is_none()) {
+            for (index, step) in steps.iter().enumerate() {
+                let is_already_active = opening_rule(step).is_some();
+                if is_already_active {
+                    continue;
+                }
+
                 while let Some((end, id)) = opening_ends.next_if(|(end, _)| *end <= step.at) {
-                    advance(&mut time, end).await;
+                    advance(&mut schedule_time, end).await;
                     self.remove_rules(|rule| rule.id == id).await;
                 }
 
-                advance(&mut time, step.at).await;
+                advance(&mut schedule_time, step.at).await;
                 let starts_later_round = round > 0 && index == 0;
                 if starts_later_round {
-                    self.remove_rules(|rule| rule.state != RuleState::Active).await;
-                    self.send(ChaosEvent::Round(steps.clone())).await;
+                    self.begin_round(&steps).await;
                 }
                 if let Err(reason) = self.perform(step).await {
                     self.send(ChaosEvent::Skipped(step.clone(), reason)).await;
@@ -205,19 +207,29 @@ impl Player {
         }
     }
 
+    /// Counts and removes the rules that have ended, and announces the steps of the new round.
+    async fn begin_round(&mut self, steps: &[Step]) {
+        self.remove_rules(|rule| rule.state != RuleState::Active).await;
+        self.send(ChaosEvent::Round(steps.to_vec())).await;
+    }
+
+    /// Removes all probes and rules of the schedule, and returns the hits.
+    async fn finish(mut self, first_request_probe: Option<u64>) -> ChaosSummary {
+        // The first request may have come since the last poll, and must count before its probe is removed.
+        self.notice_first_request(first_request_probe).await;
+
+        for probe in [first_request_probe, self.retry_probe, self.setup_probe] {
+            self.remove_probe(probe).await;
+        }
+        self.remove_rules(|_| true).await;
+        ChaosSummary { elapsed: self.began.map(|began| began.elapsed()), hits: self.hits }
+    }
+
     /// Performs one step and counts its hits. The error is the reason why the step was skipped.
     ///
     /// A fault of a node first waits until the command has stopped sending setup requests for a while.
     async fn perform(&mut self, step: &Step) -> Result<(), String> {
-        let began = Instant::now();
-        self.notice_setup().await;
-        while self.setup.hold_back(&step.action, Instant::now()) {
-            if began.elapsed() > SETUP_TIMEOUT {
-                return Err("the command keeps changing topics, or starting and closing consumers".to_owned());
-            }
-            tokio::time::sleep(REQUEST_POLL).await;
-            self.notice_setup().await;
-        }
+        self.await_end_of_setup(&step.action).await?;
 
         let hits = match &step.action {
             // The hits of a rule are counted when it is removed.
@@ -245,6 +257,20 @@ impl Player {
         Ok(())
     }
 
+    /// Waits while recent setup requests hold an action back. Fails after [`SETUP_TIMEOUT`].
+    async fn await_end_of_setup(&mut self, action: &StepAction) -> Result<(), String> {
+        let began = Instant::now();
+        self.notice_setup().await;
+        while self.setup.hold_back(action, Instant::now()) {
+            if began.elapsed() > SETUP_TIMEOUT {
+                return Err("the command keeps changing topics, or starting and closing consumers".to_owned());
+            }
+            tokio::time::sleep(REQUEST_POLL).await;
+            self.notice_setup().await;
+        }
+        Ok(())
+    }
+
     async fn notice_setup(&mut self) {
         let rules = self.cluster.rules().await;
         let hits = rules.iter().find(|rule| Some(rule.id) == self.setup_probe).map_or(0, |rule| rule.hits);
@@ -266,7 +292,7 @@ impl Player {
             ..times(1, &[ApiKey::Produce], FaultAction::Delay { ms: 0 })
         };
         let probe = self.cluster.add_rule(probe).await.map_err(|error| error.to_string())?.id;
-        self.probe = Some(probe);
+        self.retry_probe = Some(probe);
         while self
             .cluster
             .rules()
@@ -276,13 +302,14 @@ impl Player {
         {
             tokio::time::sleep(REQUEST_POLL).await;
         }
-        self.remove_probe().await;
+        self.retry_probe = None;
+        self.remove_probe(Some(probe)).await;
         Ok(())
     }
 
-    async fn remove_probe(&mut self) {
-        // This fails only if the command has removed it.
-        let _ = self.cluster.remove_rules(self.probe.take().as_slice()).await;
+    async fn remove_probe(&self, probe: Option<u64>) {
+        // This fails only if the probe is already removed.
+        let _ = self.cluster.remove_rules(probe.as_slice()).await;
     }
 
     /// Injects the fault of a node, unless a node has not recovered from an earlier one or from one of the command.

@@ -388,26 +388,8 @@ async fn serve_trace(
 async fn answer(cluster: &Cluster, request: Request) -> Reply {
     match request {
         Request::Status => Reply::Status(Box::new(cluster.status().await)),
-        Request::Act { action, targets } => {
-            let targets = targets.iter().map(|text| text.parse()).collect::<Result<Vec<_>, _>>();
-            let reports = match targets {
-                Ok(targets) => cluster.act(action, &targets).await,
-                Err(error) => Err(error),
-            };
-            match reports {
-                Ok(reports) => Reply::Reports(reports),
-                Err(error) => failure(error.to_string(), None),
-            }
-        }
-        Request::Partition { groups } => {
-            let parse_group = |group: &Vec<String>| group.iter().map(|text| text.parse()).collect();
-            let groups: Result<Vec<Vec<Target>>, _> = groups.iter().map(parse_group).collect();
-            let cut = match groups {
-                Ok(groups) => cluster.inject(&Fault::Partition { groups }, None).await,
-                Err(error) => Err(FaultError::Target(error)),
-            };
-            cut.map_or_else(|error| fault_failure(&error), |_| Reply::Partition)
-        }
+        Request::Act { action, targets } => act(cluster, action, &targets).await,
+        Request::Partition { groups } => partition(cluster, &groups).await,
         Request::Inject { fault, duration_ms } => {
             let reports = cluster.inject(&fault, duration_ms.map(Duration::from_millis)).await;
             reports.map_or_else(|error| fault_failure(&error), Reply::Reports)
@@ -433,14 +415,7 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             Err(error) => failure(error.to_string(), error.hint()),
         },
         Request::Topics { topics, timeout_ms } => {
-            let topics: Result<Vec<TopicSpec>, _> = topics.iter().map(|text| text.parse()).collect();
-            match topics {
-                Ok(topics) => match cluster.create_topics(&topics, Duration::from_millis(timeout_ms)).await {
-                    Ok(()) => Reply::Topics,
-                    Err(error) => failure(error.to_string(), error.hint()),
-                },
-                Err(error) => failure(error.to_string(), None),
-            }
+            create_topics(cluster, &topics, Duration::from_millis(timeout_ms)).await
         }
         Request::Node { change, is_dry_run, timeout_ms } => Reply::Node(Box::new(
             cluster.change_node(&change, is_dry_run, Duration::from_millis(timeout_ms)).await,
@@ -450,6 +425,39 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             cluster.down().await;
             Reply::Down
         }
+    }
+}
+
+async fn act(cluster: &Cluster, action: Action, targets: &[String]) -> Reply {
+    let targets = targets.iter().map(|text| text.parse()).collect::<Result<Vec<_>, _>>();
+    let reports = match targets {
+        Ok(targets) => cluster.act(action, &targets).await,
+        Err(error) => Err(error),
+    };
+    match reports {
+        Ok(reports) => Reply::Reports(reports),
+        Err(error) => failure(error.to_string(), None),
+    }
+}
+
+async fn partition(cluster: &Cluster, groups: &[Vec<String>]) -> Reply {
+    let parse_group = |group: &Vec<String>| group.iter().map(|text| text.parse()).collect();
+    let groups: Result<Vec<Vec<Target>>, _> = groups.iter().map(parse_group).collect();
+    let cut = match groups {
+        Ok(groups) => cluster.inject(&Fault::Partition { groups }, None).await,
+        Err(error) => Err(FaultError::Target(error)),
+    };
+    cut.map_or_else(|error| fault_failure(&error), |_| Reply::Partition)
+}
+
+async fn create_topics(cluster: &Cluster, topics: &[String], timeout: Duration) -> Reply {
+    let topics: Result<Vec<TopicSpec>, _> = topics.iter().map(|text| text.parse()).collect();
+    match topics {
+        Ok(topics) => match cluster.create_topics(&topics, timeout).await {
+            Ok(()) => Reply::Topics,
+            Err(error) => failure(error.to_string(), error.hint()),
+        },
+        Err(error) => failure(error.to_string(), None),
     }
 }
 

@@ -194,10 +194,12 @@ impl Dispatcher {
             if matches!(outcome, Ok(Outcome::Ending)) {
                 ending.insert(node);
             }
-            if !matches!(outcome, Ok(Outcome::Unchanged)) {
-                let error_suffix =
-                    outcome.as_ref().err().map(|error| format!(": {error}")).unwrap_or_default();
-                (self.log)(Level::Info, &format!("{} node {node}{error_suffix}", action.as_str()));
+            match &outcome {
+                Ok(Outcome::Unchanged) => {}
+                Ok(Outcome::Changed | Outcome::Ending) => {
+                    (self.log)(Level::Info, &format!("{} node {node}", action.as_str()))
+                }
+                Err(error) => (self.log)(Level::Info, &format!("{} node {node}: {error}", action.as_str())),
             }
             if outcome.is_ok() {
                 self.faults.ledger.record(action, node, until);
@@ -205,13 +207,7 @@ impl Dispatcher {
                     self.faults.losing_power.insert(node);
                 }
             }
-
-            let changed = matches!(outcome, Ok(Outcome::Changed | Outcome::Ending));
-            let report =
-                NodeReport { error: outcome.err(), ..NodeReport::new(node, self.state_of(node), changed) };
-            let mut report = report.ending_at(self.faults.ledger.held_until(node));
-            report.add_power_loss(self.finish_power_loss(node));
-            reports.push(report);
+            reports.push(self.finish_action(node, outcome));
         }
 
         // A node that was resumed may have to restart.
@@ -222,6 +218,16 @@ impl Dispatcher {
         } else {
             self.waiting.push(Waiting { nodes: ending, reports, reply });
         }
+    }
+
+    /// Returns the report about an action. A node that has lost power and is already down loses its unflushed data here.
+    fn finish_action(&mut self, node: i32, outcome: Result<Outcome, String>) -> NodeReport {
+        let changed = matches!(outcome, Ok(Outcome::Changed | Outcome::Ending));
+        let report =
+            NodeReport { error: outcome.err(), ..NodeReport::new(node, self.state_of(node), changed) };
+        let mut report = report.ending_at(self.faults.ledger.held_until(node));
+        report.add_power_loss(self.finish_power_loss(node));
+        report
     }
 
     /// Applies an action to one node without waiting for it to end. The error explains why the node cannot take the action.

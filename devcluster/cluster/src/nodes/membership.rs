@@ -155,30 +155,37 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
         ));
     }
 
-    let after_highest = |ports: &mut dyn Iterator<Item = u16>| {
-        ports.max().and_then(|last| last.checked_add(1)).map_or(PortRule::Any, PortRule::From)
-    };
     // The requested port goes to the broker listener, or to the controller listener of a node that is no broker.
     let mut requested_port =
         new.port.map(|port| if port == 0 { PortRule::Any } else { PortRule::Exactly(port) });
     let mut planned = NodePlan::new(id, roles);
     let mut more_listeners = Vec::new();
     if roles.is_broker() {
+        let next_port = after_highest(state.brokers().map(|node| node.broker_port));
+        planned.broker_port = Some(requested_port.take().unwrap_or(next_port));
         planned.node.rack = new.rack.clone().or_else(|| smallest_rack(state));
-        planned.broker_port =
-            requested_port.take().or(Some(after_highest(&mut state.brokers().map(|node| node.broker_port))));
-        for listener in plan::listeners(&Spec::default(), Some(state))?.brokers.iter().skip(1) {
-            let mut ports =
-                state.brokers().filter_map(|node| node.listener_ports.get(&listener.name).copied());
-            more_listeners.push((listener.name.clone(), after_highest(&mut ports)));
-        }
+        more_listeners = ports_of_more_listeners(state)?;
     }
-
     if roles.is_controller() {
-        planned.controller_port =
-            requested_port.or(Some(after_highest(&mut state.controllers().map(|node| node.controller_port))));
+        let next_port = after_highest(state.controllers().map(|node| node.controller_port));
+        planned.controller_port = Some(requested_port.unwrap_or(next_port));
     }
     Ok(Plan { state: state.clone(), nodes: vec![planned], more_listeners })
+}
+
+/// Returns the name and the port rule of each listener of a new broker after the first one.
+fn ports_of_more_listeners(state: &State) -> Result<Vec<(String, PortRule)>, PlanError> {
+    let mut rules = Vec::new();
+    for listener in plan::listeners(&Spec::default(), Some(state))?.brokers.iter().skip(1) {
+        let ports = state.brokers().filter_map(|node| node.listener_ports.get(&listener.name).copied());
+        rules.push((listener.name.clone(), after_highest(ports)));
+    }
+    Ok(rules)
+}
+
+/// Returns the rule for the first free port above all of these.
+fn after_highest(ports: impl Iterator<Item = u16>) -> PortRule {
+    ports.max().and_then(|last| last.checked_add(1)).map_or(PortRule::Any, PortRule::From)
 }
 
 /// Returns the rack with the fewest brokers. Kafka cannot place replicas well if only some brokers have a rack.

@@ -55,21 +55,9 @@ fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host
     let for_brokers = addresses(plan.state.listen);
     let for_controllers = addresses(None);
 
-    // A port that is reserved for another cluster or requested by another node must not be used by a node that accepts
-    // any port.
-    let mut promised: BTreeSet<u16> = others.keys().copied().collect();
-    for planned in &plan.nodes {
-        promised.extend(planned.node.listener_ports.values());
-        promised.extend([planned.broker_port, planned.controller_port].into_iter().filter_map(|rule| {
-            match rule {
-                Some(PortRule::Exactly(port)) => Some(port),
-                _ => None,
-            }
-        }));
-    }
-
+    let mut promised = promised_ports(plan, others);
     // Linux may let a second socket bind a port that does not listen yet, so binding alone does not exclude it.
-    let mut take = |rule: PortRule, addresses: &[IpAddr]| {
+    let mut reserve = |rule: PortRule, addresses: &[IpAddr]| {
         let port = take(rule, addresses, &promised, others)?;
         promised.insert(port.number());
         Ok::<_, PortError>(port)
@@ -81,12 +69,12 @@ fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host
         let mut node = node.clone();
         let mut ports = Vec::new();
         if let Some(rule) = broker_port {
-            let first = take(*rule, &for_brokers)?;
+            let first = reserve(*rule, &for_brokers)?;
             node.broker_port = first.number();
             ports.push((Listener::Broker, first));
             for (name, rule) in &plan.more_listeners {
                 let rule = node.listener_ports.get(name).copied().map_or(*rule, PortRule::Exactly);
-                let port = take(rule, &for_brokers)?;
+                let port = reserve(rule, &for_brokers)?;
                 node.listener_ports.insert(name.clone(), port.number());
                 ports.push((Listener::Broker, port));
             }
@@ -96,12 +84,27 @@ fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host
 
     for ((node, ports), planned) in reserved.iter_mut().zip(&plan.nodes) {
         if let Some(rule) = planned.controller_port {
-            let port = take(rule, &for_controllers)?;
+            let port = reserve(rule, &for_controllers)?;
             node.controller_port = port.number();
             ports.push((Listener::Controller, port));
         }
     }
     Ok(reserved.into_iter().map(|(node, ports)| Host::new(node, ports)).collect())
+}
+
+/// Returns the ports that are reserved for another cluster or requested by a node. A node that accepts any port must not
+/// use them.
+fn promised_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> BTreeSet<u16> {
+    let mut promised: BTreeSet<u16> = others.keys().copied().collect();
+    for planned in &plan.nodes {
+        promised.extend(planned.node.listener_ports.values());
+        for rule in [planned.broker_port, planned.controller_port] {
+            if let Some(PortRule::Exactly(port)) = rule {
+                promised.insert(port);
+            }
+        }
+    }
+    promised
 }
 
 /// Reserves a port that is not `promised`, unless the rule names it.

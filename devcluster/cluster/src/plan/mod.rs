@@ -167,17 +167,15 @@ pub fn plan(
 
     // Without `--port`, the first listener in the `listeners` property gives the port of the first broker.
     let listeners = listeners(spec, observed)?.brokers;
-    let listed_port =
-        Some(listeners[0].port).filter(|port| *port != 0 && spec.properties.contains_key("listeners"));
+    let has_listed_port = spec.properties.contains_key("listeners") && listeners[0].port != 0;
+    let listed_port = has_listed_port.then_some(listeners[0].port);
     let spec = &Spec { port: spec.port.or(listed_port), ..spec.clone() };
 
-    let mut plan = match observed {
-        Some(state) if seed.is_some() => return Err(PlanError::Metadata { name: state.name.clone() }),
-        Some(state) => plan_existing(spec, state)?,
-        None => match seed {
-            Some(seed) => plan_seeded(spec, seed, taken, new_id)?,
-            None => plan_new(spec, taken, new_id)?,
-        },
+    let mut plan = match (observed, seed) {
+        (Some(state), Some(_)) => return Err(PlanError::Metadata { name: state.name.clone() }),
+        (Some(state), None) => plan_existing(spec, state)?,
+        (None, Some(seed)) => plan_seeded(spec, seed, taken, new_id)?,
+        (None, None) => plan_new(spec, taken, new_id)?,
     };
 
     let rule =
@@ -189,7 +187,7 @@ pub fn plan(
         plan.nodes.iter_mut().for_each(|planned| planned.node.listener_ports.clear());
     }
 
-    // The metadata log of a dynamic quorum has the addresses of its voters.
+    // The controllers of a dynamic quorum keep their ports, because its metadata log has their addresses.
     let has_dynamic_quorum = observed.is_some_and(|state| state.has_dynamic_quorum);
     if !has_dynamic_quorum && let Some(port) = spec.controller_port {
         let rules = plan.nodes.iter_mut().filter_map(|planned| planned.controller_port.as_mut());
@@ -197,23 +195,32 @@ pub fn plan(
     }
 
     plan.set_node_properties(spec)?;
-    // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
-    plan.state.listen = spec.listen;
-    plan.state.advertise = spec.advertise.clone();
-    plan.state.broker_positions.clear();
-    plan.state.wrong_certificate = spec.wrong_certificate;
-    plan.state.learns_acls = spec.learn_acls;
-    if let Some(choice) = spec.registry {
-        plan.state.registry_port = choice.port(plan.state.registry_port);
-    }
+    apply_run_options(&mut plan.state, spec);
+    check_advertised_ports(&plan, spec)?;
+    Ok(plan)
+}
 
-    // The advertised ports are consecutive, so the one of the last broker must be a valid port too.
+/// Applies the options that each start of a cluster can choose anew.
+fn apply_run_options(state: &mut State, spec: &Spec) {
+    // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
+    state.listen = spec.listen;
+    state.advertise = spec.advertise.clone();
+    state.broker_positions.clear();
+    state.wrong_certificate = spec.wrong_certificate;
+    state.learns_acls = spec.learn_acls;
+    if let Some(choice) = spec.registry {
+        state.registry_port = choice.port(state.registry_port);
+    }
+}
+
+/// Checks that the advertised ports, which are consecutive, do not end beyond the last valid port.
+fn check_advertised_ports(plan: &Plan, spec: &Spec) -> Result<(), PlanError> {
     let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u16;
     match spec.advertise.as_ref().and_then(|advertise| advertise.port) {
         Some(first) if first.checked_add(brokers - 1).is_none() => {
             Err(PlanError::PortRange { first, count: brokers.into() })
         }
-        _ => Ok(plan),
+        _ => Ok(()),
     }
 }
 
@@ -295,31 +302,13 @@ fn plan_seeded(spec: &Spec, seed: &Seed, taken: &BTreeSet<u16>, new_id: String) 
 /// Plans another start of an existing cluster. Its nodes keep their ports, and brokers are added up to `--nodes`. Refuses
 /// options that would change the quorum, the ports or the racks, or remove brokers or log directories.
 fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
-    let name = || observed.name.clone();
-    let brokers: Vec<_> = observed.nodes.iter().filter(|node| node.roles.is_broker()).collect();
-    let controllers = observed.nodes.iter().filter(|node| node.roles.is_controller()).count();
-    let is_separate = observed.nodes.iter().any(|node| node.roles == Roles::Controller);
+    check_fixed_options(spec, observed)?;
 
-    let other_count = spec.controllers.is_some_and(|wanted| wanted as usize != controllers);
-    let other_layout = spec.layout.is_some_and(|layout| (layout == Layout::Separate) != is_separate);
-    if other_count || other_layout {
-        let roles = if is_separate { "separate" } else { "combined" };
-        return Err(PlanError::Quorum { name: name(), has: format!("{controllers} {roles} controllers") });
-    }
-    if let Some((option, has)) = differing_first_option(spec, observed) {
-        return Err(PlanError::OnlyWhenNew { name: name(), option, has });
-    }
-    let first_port = brokers.first().map_or(BROKER_PORT, |node| node.broker_port);
-    if spec.port.is_some_and(|wanted| wanted != 0 && wanted != first_port) {
-        return Err(PlanError::Port { name: name(), has: first_port });
-    }
-    let rack = |index: usize| rack(&spec.racks, index);
-    if !spec.racks.is_empty() && brokers.iter().enumerate().any(|(index, node)| node.rack != rack(index)) {
-        return Err(PlanError::Racks { name: name() });
-    }
-    let wanted = check_count("brokers", spec.nodes.unwrap_or(brokers.len() as u32), MAX_NODES)?;
-    if (wanted as usize) < brokers.len() {
-        return Err(PlanError::Shrink { name: name(), has: brokers.len(), wanted });
+    let name = || observed.name.clone();
+    let brokers = observed.brokers().count();
+    let wanted = check_count("brokers", spec.nodes.unwrap_or(brokers as u32), MAX_NODES)?;
+    if (wanted as usize) < brokers {
+        return Err(PlanError::Shrink { name: name(), has: brokers, wanted });
     }
 
     let log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(observed.log_dirs), MAX_LOG_DIRS)?;
@@ -327,6 +316,46 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
         return Err(PlanError::LogDirs { name: name(), has: observed.log_dirs, wanted: log_dirs });
     }
 
+    let nodes = nodes_with_added_brokers(observed, wanted, &spec.racks);
+    let mut state = observed.clone();
+    state.nodes = Vec::new();
+    state.log_dirs = log_dirs;
+    state.profile = spec.profile.unwrap_or(state.profile);
+    state.properties.extend(spec.properties.clone());
+    state.ephemeral = spec.ephemeral || state.ephemeral;
+    Ok(Plan { state, nodes, more_listeners: Vec::new() })
+}
+
+/// Refuses options that differ from what was fixed when the cluster was created, such as its quorum, ports and racks.
+fn check_fixed_options(spec: &Spec, observed: &State) -> Result<(), PlanError> {
+    let name = || observed.name.clone();
+
+    let controllers = observed.controllers().count();
+    let is_separate = observed.nodes.iter().any(|node| node.roles == Roles::Controller);
+    let changes_count = spec.controllers.is_some_and(|wanted| wanted as usize != controllers);
+    let changes_layout = spec.layout.is_some_and(|layout| (layout == Layout::Separate) != is_separate);
+    if changes_count || changes_layout {
+        let roles = if is_separate { "separate" } else { "combined" };
+        return Err(PlanError::Quorum { name: name(), has: format!("{controllers} {roles} controllers") });
+    }
+    if let Some((option, has)) = differing_first_option(spec, observed) {
+        return Err(PlanError::OnlyWhenNew { name: name(), option, has });
+    }
+
+    let first_port = observed.brokers().next().map_or(BROKER_PORT, |node| node.broker_port);
+    if spec.port.is_some_and(|wanted| wanted != 0 && wanted != first_port) {
+        return Err(PlanError::Port { name: name(), has: first_port });
+    }
+
+    let has_other_rack = |(index, node): (usize, &NodeState)| node.rack != rack(&spec.racks, index);
+    if !spec.racks.is_empty() && observed.brokers().enumerate().any(has_other_rack) {
+        return Err(PlanError::Racks { name: name() });
+    }
+    Ok(())
+}
+
+/// Plans the existing nodes on their ports, and new brokers until there are `brokers` in total.
+fn nodes_with_added_brokers(observed: &State, brokers: u32, racks: &[String]) -> Vec<NodePlan> {
     // Port 0 means that the node does not have this role.
     let exactly = |port: u16| (port != 0).then_some(PortRule::Exactly(port));
     let mut nodes: Vec<_> = observed
@@ -338,24 +367,18 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
             controller_port: exactly(node.controller_port),
         })
         .collect();
-    let last_port = brokers.iter().map(|node| node.broker_port).max().unwrap_or(BROKER_PORT);
-    for index in brokers.len() as u32..wanted {
+
+    let last_port = observed.brokers().map(|node| node.broker_port).max().unwrap_or(BROKER_PORT);
+    for index in observed.brokers().count()..brokers as usize {
         let roles: BTreeMap<_, _> =
             nodes.iter().map(|planned| (planned.node.id, planned.node.roles)).collect();
         let mut added = NodePlan::new(next_id(&roles, Roles::Broker), Roles::Broker);
-        added.node.rack = rack(index as usize);
+        added.node.rack = rack(racks, index);
         added.broker_port = Some(last_port.checked_add(1).map_or(PortRule::Any, PortRule::From));
         nodes.push(added);
     }
     nodes.sort_by_key(|plan| plan.node.id);
-
-    let mut state = observed.clone();
-    state.nodes = Vec::new();
-    state.log_dirs = log_dirs;
-    state.profile = spec.profile.unwrap_or(state.profile);
-    state.properties.extend(spec.properties.clone());
-    state.ephemeral = spec.ephemeral || state.ephemeral;
-    Ok(Plan { state, nodes, more_listeners: Vec::new() })
+    nodes
 }
 
 /// Gives the nodes new ports. `first` is the port of the first broker, or `None` for any free ports.

@@ -52,7 +52,7 @@ pub(crate) fn plain_property(own: &Properties) -> String {
 /// Returns the properties of a mode with those of the user.
 ///
 /// `secret` is the JAAS entry for PLAIN, or the key of delegation tokens for SCRAM.
-pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, own: &Properties) -> Properties {
+pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, of_user: &Properties) -> Properties {
     let mut all = common(mode, dir);
     let mut set = |name: &str, value: &str| drop(all.insert(name.to_owned(), value.to_owned()));
     match mode {
@@ -63,7 +63,7 @@ pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, own: &Propertie
         SecureMode::Mtls => set("ssl.client.auth", "required"),
         SecureMode::Plain => {
             set("sasl.enabled.mechanisms", "PLAIN");
-            set(&plain_property(own), secret);
+            set(&plain_property(of_user), secret);
         }
         SecureMode::Scram => {
             set("sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512");
@@ -76,11 +76,12 @@ pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, own: &Propertie
             set("sasl.oauthbearer.expected.issuer", ISSUER);
         }
     }
-    all.extend(own.clone());
+    all.extend(of_user.clone());
 
-    let other_super_users = own.get("super.users").map(|users| format!(";{users}")).unwrap_or_default();
+    let other_super_users = of_user.get("super.users").map(|users| format!(";{users}")).unwrap_or_default();
     // The user's principal mapping rules may keep the whole subject of the administrator's certificate.
-    let subject = if own.contains_key(MAPPING_RULES) { format!(";User:CN={ADMIN}") } else { String::new() };
+    let subject =
+        if of_user.contains_key(MAPPING_RULES) { format!(";User:CN={ADMIN}") } else { String::new() };
     all.insert("super.users".to_owned(), format!("User:{ADMIN}{subject}{other_super_users}"));
     all
 }

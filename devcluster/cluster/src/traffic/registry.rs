@@ -130,39 +130,21 @@ impl<'a> OpenRequest<'a> {
     fn trace_line(&self, with_messages: bool) -> TraceLine {
         let request = self.request;
         let response = self.response.as_ref();
-        let answer = response.map(|(_, text)| body(text.as_bytes())).unwrap_or_default();
+        let response_body = response.map(|(_, text)| body(text.as_bytes())).unwrap_or_default();
 
-        let mut summary = self.line.clone();
-        summary.extend(request.uri().query().map(|query| format!("?{query}")));
-        summary.extend(response.map(|(status, _)| format!(" -> {status}")));
-        summary.extend(
-            ["id", "version"].iter().filter_map(|name| Some(format!(", {name} {}", answer[name].as_i64()?))),
-        );
-
-        let injecting_hit =
-            self.hits.iter().find(|(_, action)| matches!(action, FaultAction::RegistryError(_)));
-        let error = |(status, _): &(u16, String)| RequestError {
-            name: format!("HTTP_{status}"),
-            code: i16::try_from(*status).unwrap_or_default(),
-            item: None,
-            message: answer["message"]
-                .as_str()
-                .map(|text| format!("{text} (error {})", answer["error_code"])),
-            rule: injecting_hit.map(|(rule, _)| *rule),
-        };
-
-        let sent = || {
-            json!({
+        let mut request_message = Value::Null;
+        let mut response_message = Value::Null;
+        if with_messages {
+            request_message = json!({
                 "method": request.method().as_str(),
                 "path": request.uri().path(),
                 "query": request.uri().query(),
                 "body": body(request.body()),
-            })
-        };
-        let received = match response {
-            Some((status, _)) if with_messages => json!({ "status": status, "body": answer }),
-            _ => Value::Null,
-        };
+            });
+            if let Some((status, _)) = response {
+                response_message = json!({ "status": status, "body": response_body });
+            }
+        }
 
         TraceLine {
             timestamp_ms: self.received.wall_ms,
@@ -173,10 +155,10 @@ impl<'a> OpenRequest<'a> {
             api: Some("SchemaRegistry".to_owned()),
             version: None,
             correlation_id: None,
-            summary,
+            summary: self.summary(&response_body),
             outcome: self.outcome,
             reason: None,
-            errors: response.filter(|(status, _)| *status >= 400).map(error).into_iter().collect(),
+            errors: self.error(&response_body).into_iter().collect(),
             faults: self
                 .hits
                 .iter()
@@ -185,9 +167,41 @@ impl<'a> OpenRequest<'a> {
             duration_ms: (Clock::now().mono - self.received.mono).as_micros() as f64 / 1000.0,
             request_bytes: request.body().len(),
             response_bytes: response.map_or(0, |(_, text)| text.len()),
-            request: if with_messages { sent() } else { Value::Null },
-            response: received,
+            request: request_message,
+            response: response_message,
         }
+    }
+
+    /// Returns the request line with its query, followed by the status and by the id and version in the response.
+    fn summary(&self, response_body: &Value) -> String {
+        let mut summary = self.line.clone();
+        if let Some(query) = self.request.uri().query() {
+            summary += &format!("?{query}");
+        }
+        if let Some((status, _)) = &self.response {
+            summary += &format!(" -> {status}");
+        }
+        for name in ["id", "version"] {
+            if let Some(number) = response_body[name].as_i64() {
+                summary += &format!(", {name} {number}");
+            }
+        }
+        summary
+    }
+
+    /// Returns the error in the response, with the rule that has injected it.
+    fn error(&self, response_body: &Value) -> Option<RequestError> {
+        let (status, _) = self.response.as_ref().filter(|(status, _)| *status >= 400)?;
+        let injecting_hit =
+            self.hits.iter().find(|(_, action)| matches!(action, FaultAction::RegistryError(_)));
+        let message = response_body["message"].as_str();
+        Some(RequestError {
+            name: format!("HTTP_{status}"),
+            code: i16::try_from(*status).unwrap_or_default(),
+            item: None,
+            message: message.map(|text| format!("{text} (error {})", response_body["error_code"])),
+            rule: injecting_hit.map(|(rule, _)| *rule),
+        })
     }
 }
 
