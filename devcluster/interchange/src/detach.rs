@@ -12,7 +12,7 @@ use kr_log::layout::{self, FileKind};
 use kr_log::meta_properties::MetaProperties;
 use kr_metadata::{Call, Controller, ControllerConfig, Image, ResourceType, snapshot};
 use kr_wire::batch::BatchBuilder;
-use kr_wire::control::control_batch;
+use kr_wire::control::{ControlRecord, control_batch};
 use kr_wire::ids::{DirectoryId, NodeId, Offset};
 use kr_wire::messages::BrokerHeartbeatRequest;
 use kr_wire::metadata_records::{
@@ -65,35 +65,45 @@ impl<'a> DetachedLog<'a> {
         let activated = detached.controller.activate(&[], detached.call());
         detached.append(activated.records);
 
-        let image = detached.controller.image().clone();
-        // Otherwise the present brokers would leave each ISR when they register, and only absent ones would remain.
-        for broker in image.brokers().filter(|broker| state.brokers().all(|own| own.id != broker.id.0)) {
+        detached.fence_absent_brokers();
+        detached.remove_addresses_and_configs();
+        detached
+    }
+
+    /// Fences the brokers that the copy lacks. Otherwise the present brokers would leave each ISR when they register,
+    /// and only absent ones would remain.
+    fn fence_absent_brokers(&mut self) {
+        let image = self.controller.image().clone();
+        let state = self.state;
+        let is_absent = |id: NodeId| state.brokers().all(|present| present.id != id.0);
+        for broker in image.brokers().filter(|broker| is_absent(broker.id)) {
             let request = BrokerHeartbeatRequest::default()
                 .with_broker_id(broker.id.0.into())
                 .with_broker_epoch(broker.epoch.0)
                 .with_want_fence(true);
-            let fenced = detached.controller.heartbeat(&request, detached.call());
-            detached.append(fenced.records);
+            let fenced = self.controller.heartbeat(&request, self.call());
+            self.append(fenced.records);
         }
+    }
 
-        let image = detached.controller.image().clone();
+    /// Registers all nodes again without endpoints, and deletes the configs of [`machine_configs`].
+    fn remove_addresses_and_configs(&mut self) {
+        let image = self.controller.image().clone();
         let brokers = image
             .brokers()
             .map(|broker| RegisterBrokerRecord { end_points: Vec::new(), ..broker.to_record() }.into());
-        detached.append(brokers);
+        self.append(brokers);
         let controllers = image
             .controllers()
             .map(|node| RegisterControllerRecord { end_points: Vec::new(), ..node.to_record() }.into());
-        detached.append(controllers);
+        self.append(controllers);
 
         let config_deletions = machine_configs(&image).map(|(broker, key, _)| {
             let resource_type = ResourceType::Broker.to_wire();
             ConfigRecord { resource_type, resource_name: broker.to_owned(), name: key.clone(), value: None }
                 .into()
         });
-        detached.append(config_deletions);
-
-        detached
+        self.append(config_deletions);
     }
 
     fn end(&self) -> Offset {
@@ -114,16 +124,17 @@ impl<'a> DetachedLog<'a> {
 
     /// Writes the metadata log into the first log directory of every node, and gives these directories their identity.
     pub(crate) fn write(&self, first_dir: impl Fn(&NodeState) -> PathBuf) -> Result<(), InterchangeError> {
-        let directory = |node: &NodeState| identify(self.state, node, &first_dir(node));
+        let identify_first_dir = |node: &NodeState| identify(self.state, node, &first_dir(node));
         // The voters of a dynamic quorum are in the log, so the copy needs its own.
-        let voters =
-            self.log.has_dynamic_quorum.then(|| CopiedVoters::new(self.state, &self.log.voters, directory));
+        let voters = self
+            .log
+            .has_dynamic_quorum
+            .then(|| CopiedVoters::new(self.state, &self.log.voters, identify_first_dir));
         let voters = voters.transpose()?;
 
         let mut dirs = Vec::new();
         for node in &self.state.nodes {
-            // Called for its effect: it writes the `meta.properties` of the node.
-            directory(node)?;
+            identify_first_dir(node)?;
             dirs.push(first_dir(node).join(layout::METADATA_DIR));
         }
         dirs.iter().try_for_each(|dir| create_dir(dir))?;
@@ -131,14 +142,14 @@ impl<'a> DetachedLog<'a> {
             dirs.iter().try_for_each(|dir| write_file(&dir.join(name), content))
         };
 
-        // The snapshot follows the appended records and the control records.
+        // The snapshot follows the appended records and those of the voters.
         let MetadataLog { end, epoch, appended_ms, .. } = *self.log;
         let image = self.controller.image();
-        let control = voters.as_ref().map(CopiedVoters::records).unwrap_or_default();
-        let name = layout::snapshot_file(self.end() + control.len() as i64, epoch);
+        let voter_records = voters.as_ref().map(CopiedVoters::records).unwrap_or_default();
+        let name = layout::snapshot_file(self.end() + voter_records.len() as i64, epoch);
         write_to_all_nodes(
             name.as_ref(),
-            &snapshot::write_with(&image.records(), &control, epoch, appended_ms),
+            &snapshot::write_with(&image.records(), &voter_records, epoch, appended_ms),
         )?;
         // Without segments of the original, the snapshot is the whole log.
         if self.log.segments.is_empty() {
@@ -151,9 +162,17 @@ impl<'a> DetachedLog<'a> {
             let segment = voters.as_ref().map(|voters| voters.readdress(&segment)).unwrap_or(segment);
             write_to_all_nodes(path.file_name().unwrap_or_default().as_ref(), &segment)?;
         }
+        write_to_all_nodes(
+            layout::offset_file(end, FileKind::Log).as_ref(),
+            &self.appended_segment(&voter_records),
+        )
+    }
 
-        // The appended records and the control records form one more segment.
-        let version = image.metadata_version().unwrap_or_default();
+    /// Encodes the segment that follows those of the original: the appended records, and then the `control` records.
+    fn appended_segment(&self, control: &[ControlRecord]) -> Vec<u8> {
+        let MetadataLog { end, epoch, appended_ms, .. } = *self.log;
+        let version = self.controller.image().metadata_version().unwrap_or_default();
+
         let mut segment = Vec::new();
         let mut next = end;
         for records in self.appended.chunks(BATCH_RECORDS) {
@@ -165,9 +184,9 @@ impl<'a> DetachedLog<'a> {
             segment.extend_from_slice(&batch.build());
         }
         if !control.is_empty() {
-            segment.extend_from_slice(&control_batch(next, epoch, appended_ms, &control));
+            segment.extend_from_slice(&control_batch(next, epoch, appended_ms, control));
         }
-        write_to_all_nodes(layout::offset_file(end, FileKind::Log).as_ref(), &segment)
+        segment
     }
 }
 

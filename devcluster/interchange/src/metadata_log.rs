@@ -71,23 +71,10 @@ impl MetadataLog {
 
     /// Reads the directory of a metadata log: the latest snapshot, the batches after it, and the state of the quorum.
     fn read(dir: &Path) -> Result<Self, InterchangeError> {
-        let mut segments = Vec::new();
-        let mut snapshots = Vec::new();
-        for entry in fs::read_dir(dir).map_err(InterchangeError::at("read", dir))? {
-            let entry = entry.map_err(InterchangeError::at("read", dir))?;
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let segment = layout::parse_offset_file(&name);
-            let segment = segment.filter(|file| file.kind == FileKind::Log && file.leftover.is_none());
-            segments.extend(segment.map(|file| (file.offset, entry.path())));
-            // The snapshot at offset 0 has the bootstrap records, which the log repeats.
-            let snapshot = layout::parse_snapshot_file(&name)
-                .filter(|file| file.state == SnapshotFileState::Complete && file.end_offset > Offset::ZERO);
-            snapshots.extend(snapshot.map(|file| (file.end_offset, file.epoch, entry.path())));
-        }
-        segments.sort();
+        let LogFiles { segments, latest_snapshot } = LogFiles::list(dir)?;
 
         let mut log = Self::default();
-        if let Some((end, epoch, path)) = snapshots.into_iter().max() {
+        if let Some((end, epoch, path)) = latest_snapshot {
             log.load_snapshot(&path)?;
             log.end = end;
             log.epoch = epoch;
@@ -96,11 +83,13 @@ impl MetadataLog {
         let mut segments_end = Offset::ZERO;
         for (index, (_, path)) in segments.iter().enumerate() {
             // A segment that has only records of the snapshot is listed, but not replayed.
-            let is_in_snapshot = segments.get(index + 1).is_some_and(|(next_base, _)| *next_base <= log.end);
-            if is_in_snapshot {
+            let next_base = segments.get(index + 1).map(|(base, _)| *base);
+            if let Some(next_base) = next_base
+                && next_base <= log.end
+            {
                 let size = fs::metadata(path).map_err(InterchangeError::at("read", path))?.len();
                 log.segments.push((path.clone(), size));
-                segments_end = segments[index + 1].0;
+                segments_end = next_base;
             } else if log.damaged.is_none() {
                 segments_end = log.replay_segment(path)?.unwrap_or(segments_end);
             }
@@ -203,6 +192,34 @@ impl MetadataLog {
         if self.voters.is_empty() {
             self.voters = self.image.controllers().map(|controller| controller.id).collect();
         }
+    }
+}
+
+/// Files in the directory of a metadata log.
+struct LogFiles {
+    /// Base offset and path of each segment, in order.
+    segments: Vec<(Offset, PathBuf)>,
+    /// End offset, epoch and path of the latest complete snapshot.
+    latest_snapshot: Option<(Offset, LeaderEpoch, PathBuf)>,
+}
+
+impl LogFiles {
+    fn list(dir: &Path) -> Result<Self, InterchangeError> {
+        let mut segments = Vec::new();
+        let mut snapshots = Vec::new();
+        for entry in fs::read_dir(dir).map_err(InterchangeError::at("read", dir))? {
+            let entry = entry.map_err(InterchangeError::at("read", dir))?;
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let segment = layout::parse_offset_file(&name);
+            let segment = segment.filter(|file| file.kind == FileKind::Log && file.leftover.is_none());
+            segments.extend(segment.map(|file| (file.offset, entry.path())));
+            // The snapshot at offset 0 has the bootstrap records, which the log repeats.
+            let snapshot = layout::parse_snapshot_file(&name)
+                .filter(|file| file.state == SnapshotFileState::Complete && file.end_offset > Offset::ZERO);
+            snapshots.extend(snapshot.map(|file| (file.end_offset, file.epoch, entry.path())));
+        }
+        segments.sort();
+        Ok(Self { segments, latest_snapshot: snapshots.into_iter().max() })
     }
 }
 

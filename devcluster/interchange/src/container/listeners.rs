@@ -18,46 +18,58 @@ const BROKER_PORT: u16 = 9092;
 const CONTROLLER_PORT: u16 = 19092;
 
 /// Converts the hosts and ports that brokers had before `listeners`, and applies the defaults of the vendor's image. As in
-/// Kafka, `listeners` and `advertised.listeners` override them. `is_derived` is true if only the latter was given.
+/// Kafka, `listeners` and `advertised.listeners` override them. `is_derived` is true if the user did not set
+/// `listeners`, so that any value of it was derived from `advertised.listeners`.
 pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is_derived: bool) {
-    let given = settings.clone();
-    // Kubernetes sets KAFKA_PORT to a URL if a service has the name kafka.
-    let value = |key: &str| given.get(key).filter(|value| !value.contains("://"));
-    let address = |host: Option<&str>, port: Option<&str>| {
-        format!(
-            "PLAINTEXT://{}:{}",
-            host.unwrap_or_default(),
-            port.map_or(BROKER_PORT.to_string(), str::to_owned)
-        )
-    };
-
-    let host = value("host.name");
-    let port = value("port");
-    let public_host = value("advertised.host.name");
-    let public_port = value("advertised.port");
-
+    let original = settings.clone();
     // The older settings describe only one listener, with the name PLAINTEXT.
     let has_default_name =
-        matches!(given.listeners(LISTENERS)[..], [] | [Listener { name: "PLAINTEXT", .. }]);
+        matches!(original.listeners(LISTENERS)[..], [] | [Listener { name: "PLAINTEXT", .. }]);
     if !has_default_name {
         return;
     }
 
-    if given.get(ADVERTISED).is_none() && public_host.or(public_port).is_some() {
-        let bound_port = given.listeners(LISTENERS).first().map(|listener| listener.port.to_string());
-        let advertised = address(public_host.or(host), public_port.or(bound_port.as_deref()).or(port));
-        settings.set(ADVERTISED, &advertised, None);
-        ["advertised.host.name", "advertised.port"].iter().for_each(|key| settings.remove(key));
+    let host = older_setting(&original, "host.name");
+    let port = older_setting(&original, "port");
+    let advertised_host = older_setting(&original, "advertised.host.name");
+    let advertised_port = older_setting(&original, "advertised.port");
+
+    let has_older_advertised = advertised_host.is_some() || advertised_port.is_some();
+    if has_older_advertised && original.get(ADVERTISED).is_none() {
+        let bound_port = original.listeners(LISTENERS).first().map(|listener| listener.port.to_string());
+        let advertised_port = advertised_port.or(bound_port.as_deref()).or(port);
+        settings.set(ADVERTISED, &plaintext_listener(advertised_host.or(host), advertised_port), None);
+        settings.remove("advertised.host.name");
+        settings.remove("advertised.port");
     }
 
-    let lacks_listeners = given.get(LISTENERS).is_none();
-    let has_any_address = host.or(port).or(settings.get(ADVERTISED)).is_some();
-    let vendor_has_default = matches!(vendor, Vendor::Bitnami | Vendor::Debezium);
-    let uses_vendor_default = vendor_has_default && (is_derived || lacks_listeners);
-    if (lacks_listeners && has_any_address) || uses_vendor_default {
-        settings.set(LISTENERS, &address(host, port), None);
-        ["host.name", "port"].iter().filter(|key| value(key).is_some()).for_each(|key| settings.remove(key));
+    let lacks_listeners = original.get(LISTENERS).is_none();
+    let must_set_listeners = if matches!(vendor, Vendor::Bitnami | Vendor::Debezium) {
+        // These images have a default listener, which also replaces a derived one.
+        lacks_listeners || is_derived
+    } else {
+        let has_any_address = host.is_some() || port.is_some() || settings.get(ADVERTISED).is_some();
+        lacks_listeners && has_any_address
+    };
+    if must_set_listeners {
+        settings.set(LISTENERS, &plaintext_listener(host, port), None);
+        if host.is_some() {
+            settings.remove("host.name");
+        }
+        if port.is_some() {
+            settings.remove("port");
+        }
     }
+}
+
+/// Returns a host or a port. A URL is ignored: Kubernetes sets `KAFKA_PORT` to one if a service has the name `kafka`.
+fn older_setting<'a>(settings: &'a Properties, key: &str) -> Option<&'a str> {
+    settings.get(key).filter(|value| !value.contains("://"))
+}
+
+fn plaintext_listener(host: Option<&str>, port: Option<&str>) -> String {
+    let port = port.map_or(BROKER_PORT.to_string(), str::to_owned);
+    format!("PLAINTEXT://{}:{port}", host.unwrap_or_default())
 }
 
 /// Completes the listeners in the settings, and sets the addresses and ports of the cluster unless the options do.
@@ -68,30 +80,28 @@ pub(super) fn apply(
     notes: &mut Vec<String>,
 ) -> Result<(), InterchangeError> {
     if settings.get(LISTENERS).is_none() {
-        let name = spec.secure.map_or("PLAINTEXT", |mode| mode.protocol().name());
-        settings.set(LISTENERS, &format!("{name}://:{BROKER_PORT}"), None);
-        if settings.get(ADVERTISED).is_none() {
-            settings.set(ADVERTISED, &format!("{name}://localhost:{BROKER_PORT}"), None);
-        }
+        set_default_listener(settings, spec.secure);
     }
 
-    let given = settings.clone();
-    if let Some(entry) = given.list(LISTENERS).into_iter().find(|entry| Listener::parse(entry).is_none()) {
+    let configured = settings.clone();
+    if let Some(entry) = configured.list(LISTENERS).into_iter().find(|entry| Listener::parse(entry).is_none())
+    {
         let reason = format!("property {LISTENERS}: {entry:?} is not NAME://HOST:PORT");
         return Err(InterchangeError::refused(reason, "correct the value"));
     }
 
-    let controller = given.get("controller.listener.names").unwrap_or("CONTROLLER");
+    let controller = configured.get("controller.listener.names").unwrap_or("CONTROLLER");
     let (of_controller, mut of_brokers): (Vec<_>, Vec<_>) =
-        given.listeners(LISTENERS).into_iter().partition(|listener| listener.is_named(controller));
+        configured.listeners(LISTENERS).into_iter().partition(|listener| listener.is_named(controller));
     check_port_ranges(&of_brokers, brokers)?;
 
     match spec.secure {
         Some(mode) => secure_all(settings, &of_brokers, mode)?,
         // The context of the cluster uses the first listener, and has no credentials. So a PLAINTEXT one moves to the front.
         None => {
-            let plaintext =
-                of_brokers.iter().position(|listener| given.protocol(listener.name) == Some("PLAINTEXT"));
+            let plaintext = of_brokers
+                .iter()
+                .position(|listener| configured.protocol(listener.name) == Some("PLAINTEXT"));
             if let Some(index) = plaintext {
                 of_brokers[..=index].rotate_right(1);
             }
@@ -108,18 +118,32 @@ pub(super) fn apply(
             Some(of_controller.first().map_or_else(|| unused_port(&of_brokers), |listener| listener.port));
     }
     spec.port = spec.port.or(of_brokers.first().map(|listener| listener.port));
-
-    // The cluster has one listen address for all listeners.
-    let (local, public): (Vec<&Listener<'_>>, Vec<_>) =
-        of_brokers.iter().partition(|listener| is_local(listener));
-    if !public.is_empty() {
-        spec.listen = spec.listen.or(Some(Ipv4Addr::UNSPECIFIED.into()));
-        let warning = |listener: &&Listener<'_>| {
-            format!("warning: listener {} is reachable on every address, like the others", listener.name)
-        };
-        notes.extend(local.iter().map(warning));
-    }
+    set_listen_address(spec, &of_brokers, notes);
     Ok(())
+}
+
+/// Sets one listener on the default port, named after its protocol. Unless configured, it is advertised as `localhost`.
+fn set_default_listener(settings: &mut Properties, mode: Option<SecureMode>) {
+    let name = mode.map_or("PLAINTEXT", |mode| mode.protocol().name());
+    settings.set(LISTENERS, &format!("{name}://:{BROKER_PORT}"), None);
+    if settings.get(ADVERTISED).is_none() {
+        settings.set(ADVERTISED, &format!("{name}://localhost:{BROKER_PORT}"), None);
+    }
+}
+
+/// Listens on every address if any listener is not local, because the cluster has one address for all listeners.
+fn set_listen_address(spec: &mut Spec, listeners: &[Listener<'_>], notes: &mut Vec<String>) {
+    if listeners.iter().all(is_local) {
+        return;
+    }
+
+    spec.listen = spec.listen.or(Some(Ipv4Addr::UNSPECIFIED.into()));
+    for listener in listeners.iter().filter(|listener| is_local(listener)) {
+        notes.push(format!(
+            "warning: listener {} is reachable on every address, like the others",
+            listener.name
+        ));
+    }
 }
 
 /// Returns a port for the first controller that is far from those of the brokers.

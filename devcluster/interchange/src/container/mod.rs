@@ -86,18 +86,8 @@ impl Container {
             variables::add_prefixes(&mut variables);
         }
 
-        let mut of_files = Properties::parse("the container", b"");
-        for path in files {
-            let file = SettingsFile::read(path).and_then(Properties::of_file);
-            let file = file.map_err(|error| InterchangeError::at("read", path)(error.source))?;
-            file.entries().for_each(|(key, value)| of_files.set(key, value, None));
-        }
-
-        let jaas_option = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options));
-        // Bitnami's image generates this file from the variables, unless one is mounted.
-        let jaas_option = jaas_option.filter(|path| !path.ends_with("bitnami/kafka/config/kafka_jaas.conf"));
-        let jaas_file =
-            jaas_option.map(Path::to_owned).or_else(|| bitnami::config_file(image, "kafka_jaas.conf"));
+        let of_files = read_files(files)?;
+        let jaas_file = find_jaas_file(&variables, image);
 
         // Each step takes the variables that it understands. The remaining ones become settings, or are reported as unused.
         let mut remaining = variables.clone();
@@ -108,25 +98,17 @@ impl Container {
         let mut settings = Properties::parse("the container", b"");
         let mut credentials = Vec::new();
         if vendor == Vendor::Bitnami {
-            let given = combined(&of_files, &remaining, vendor);
-            credentials = bitnami::take_users(&given, &mut remaining, jaas_file.is_some(), &mut settings)?;
-            bitnami::take_certificates(&given, &mut remaining, image, &mut settings)?;
+            let configured = combined(&of_files, &remaining, vendor);
+            credentials =
+                bitnami::take_users(&configured, &mut remaining, jaas_file.is_some(), &mut settings)?;
+            bitnami::take_certificates(&configured, &mut remaining, image, &mut settings)?;
         }
         combined(&of_files, &remaining, vendor)
             .entries()
             .for_each(|(key, value)| settings.set(key, value, None));
         notes.splice(..0, variables::note_unused(&Properties::of_variables("the environment", remaining)));
 
-        // With a mounted Docker socket, wurstmeister's image would ask Docker for the port to advertise.
-        let has_port =
-            variables.keys().any(|name| name.ends_with("_LISTENERS") || name == "KAFKA_ADVERTISED_PORT");
-        if !has_port
-            && variables.contains_key("KAFKA_ADVERTISED_HOST_NAME")
-            && image.join("var/run/docker.sock").exists()
-        {
-            notes.push("warning: Docker is not asked for the published port; if it differs, set KAFKA_ADVERTISED_PORT".to_owned());
-        }
-
+        notes.extend(docker_port_warning(&variables, image));
         logins::resolve_stores(&mut settings, &image.join("etc/kafka/secrets"))?;
         Ok(Self {
             settings,
@@ -177,6 +159,7 @@ impl Container {
             ..options
         };
 
+        // A broker that is one of several containers of a cluster is refused.
         let brokers = nodes::apply(&self.settings, existing.as_ref(), &mut spec, &mut self.notes)?;
         let declared_brokers = (has_declared_nodes || brokers > 1).then_some(brokers);
         if let Some(evidence) = peers::evidence(&self.settings, self.vendor, declared_brokers) {
@@ -185,10 +168,7 @@ impl Container {
         volume::check(root, &cluster_dir)?;
         self.notes.extend(peers::note(&self.settings, declared_brokers));
 
-        let expects_zookeeper = !self.settings.is_kraft() && self.settings.get("zookeeper.connect").is_some();
-        if expects_zookeeper && self.settings.get(ZOOKEEPER_COMPATIBLE).is_none() {
-            self.settings.set(ZOOKEEPER_COMPATIBLE, "true", None);
-        }
+        imitate_zookeeper_mode(&mut self.settings);
         self.notes.extend(raise_segment_size(&mut self.settings));
         topics::add(self.topics, brokers, &mut spec.topics, &mut self.notes);
         listeners::apply(&mut self.settings, brokers, &mut spec, &mut self.notes)?;
@@ -198,13 +178,7 @@ impl Container {
             logins::apply_jaas_file(&mut self.settings, &path)?;
         }
 
-        // The settings that are left and that a dev cluster can use become the properties of its nodes.
-        let login_keys = logins::remove_scram_logins(&mut self.settings);
-        OPTIONS.iter().for_each(|key| self.settings.remove(key));
-        let is_skipped = |key: &str| key.starts_with("metadata.") && is_deployment_property(key);
-        let settings = ForeignSettings::sort(&self.settings, is_skipped)?;
-        let inert = without_effect(&settings.properties).chain(login_keys.iter().map(String::as_str));
-        self.notes.splice(..0, skipped("they have no effect here", inert));
+        let settings = node_properties(self.settings, &mut self.notes)?;
         // Properties of the options stay even if they were skipped, so that the start rejects them.
         spec.properties.extend(settings.properties.clone());
         Ok(ContainerCluster { spec, settings, notes: self.notes })
@@ -228,6 +202,58 @@ impl Container {
             )
         })
     }
+}
+
+/// Reads properties files. Later ones override earlier ones.
+fn read_files(files: &[PathBuf]) -> Result<Properties, InterchangeError> {
+    let mut of_files = Properties::parse("the container", b"");
+    for path in files {
+        let file = SettingsFile::read(path).and_then(Properties::of_file);
+        let file = file.map_err(|error| InterchangeError::at("read", path)(error.source))?;
+        file.entries().for_each(|(key, value)| of_files.set(key, value, None));
+    }
+    Ok(of_files)
+}
+
+/// Returns the JAAS file that `KAFKA_OPTS` names, or else the one that is mounted into Bitnami's image.
+fn find_jaas_file(variables: &Variables, image: &Path) -> Option<PathBuf> {
+    let jaas_option = variables.get("KAFKA_OPTS").and_then(|options| jaas_file(options));
+    // Bitnami's image generates this file from the variables, unless one is mounted.
+    let jaas_option = jaas_option.filter(|path| !path.ends_with("bitnami/kafka/config/kafka_jaas.conf"));
+    jaas_option.map(Path::to_owned).or_else(|| bitnami::config_file(image, "kafka_jaas.conf"))
+}
+
+/// Warns if wurstmeister's image would ask Docker, through its mounted socket, for the port to advertise.
+fn docker_port_warning(variables: &Variables, image: &Path) -> Option<String> {
+    const WARNING: &str =
+        "warning: Docker is not asked for the published port; if it differs, set KAFKA_ADVERTISED_PORT";
+    let has_port =
+        variables.keys().any(|name| name.ends_with("_LISTENERS") || name == "KAFKA_ADVERTISED_PORT");
+    let has_only_host = !has_port && variables.contains_key("KAFKA_ADVERTISED_HOST_NAME");
+    (has_only_host && image.join("var/run/docker.sock").exists()).then(|| WARNING.to_owned())
+}
+
+/// Turns [`ZOOKEEPER_COMPATIBLE`] on for a broker that is configured for ZooKeeper, unless the user has set it.
+fn imitate_zookeeper_mode(settings: &mut Properties) {
+    let expects_zookeeper = !settings.is_kraft() && settings.get("zookeeper.connect").is_some();
+    if expects_zookeeper && settings.get(ZOOKEEPER_COMPATIBLE).is_none() {
+        settings.set(ZOOKEEPER_COMPATIBLE, "true", None);
+    }
+}
+
+/// Selects the settings that become properties of the nodes, and notes those that have no effect in a dev cluster.
+fn node_properties(
+    mut settings: Properties,
+    notes: &mut Vec<String>,
+) -> Result<ForeignSettings, InterchangeError> {
+    let login_keys = logins::remove_scram_logins(&mut settings);
+    OPTIONS.iter().for_each(|key| settings.remove(key));
+    let is_skipped = |key: &str| key.starts_with("metadata.") && is_deployment_property(key);
+    let sorted = ForeignSettings::sort(&settings, is_skipped)?;
+
+    let inert = without_effect(&sorted.properties).chain(login_keys.iter().map(String::as_str));
+    notes.splice(..0, skipped("they have no effect here", inert));
+    Ok(sorted)
 }
 
 /// Raises a size that only Kafka 3 accepts to the minimum of Kafka 4, and returns a warning.

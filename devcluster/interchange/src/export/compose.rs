@@ -92,32 +92,18 @@ fn service(
     configs: &mut Map<String, Value>,
 ) -> Result<Value, InterchangeError> {
     let properties = format!("{}.properties", node.dir_name());
+    let StoreFiles { config_names: store_configs, bind_mounts } =
+        provide_stores(source, &mut settings, configs)?;
+    configs.insert(properties.clone(), inline(&to_text(&settings)));
+
     let mut config_names = vec![properties.clone(), FORMAT_OPTIONS.to_owned()];
-    let mut mounts = vec![json!(format!("{}:{DATA}", node.dir_name()))];
-
-    // Files in the security directory of the export become inline configs. Other files are mounted from the host.
-    let names_file = |key: &str| key.ends_with("store.location") || key.ends_with(KEY_SET_URL);
-    for (_, value) in settings.iter_mut().filter(|(key, _)| names_file(key)) {
-        let path = value.strip_prefix("file://").or(value.strip_prefix("file:")).unwrap_or(value).to_owned();
-        let Ok(name) = Path::new(&path).strip_prefix(source.security()) else {
-            let path = literal(&path);
-            let mount = json!({ "type": "bind", "source": path, "target": path, "read_only": true });
-            if !mounts.contains(&mount) {
-                mounts.push(mount);
-            }
-            continue;
-        };
-
-        let name = name.to_string_lossy().replace('/', "-");
-        let content =
-            kr_text::file::read(Path::new(&path)).map_err(InterchangeError::at("read", Path::new(&path)))?;
-        configs.insert(name.clone(), inline(&content));
-        *value = value.replace(&path, &format!("{SECRETS}/{name}"));
+    for name in store_configs {
         if !config_names.contains(&name) {
             config_names.push(name);
         }
     }
-    configs.insert(properties.clone(), inline(&to_text(&settings)));
+    let mut mounts = vec![json!(format!("{}:{DATA}", node.dir_name()))];
+    mounts.extend(bind_mounts);
 
     let script = format!(
         "{SCRIPTS}/kafka-storage.sh format --ignore-formatted --config {SECRETS}/{properties} @{SECRETS}/{FORMAT_OPTIONS}{quorum} \
@@ -138,6 +124,44 @@ fn service(
     service["volumes"] = json!(mounts);
     service["configs"] = files.collect();
     Ok(service)
+}
+
+/// Means by which a container gets the files that its settings name.
+#[derive(Default)]
+struct StoreFiles {
+    /// Names of inline configs, which may repeat.
+    config_names: Vec<String>,
+    bind_mounts: Vec<Value>,
+}
+
+/// Makes the stores and key sets in the settings available in a container. Files in the security directory of the export
+/// are added to `configs`, and their settings get the new paths. Other files are mounted from the host.
+fn provide_stores(
+    source: &Source<'_>,
+    settings: &mut Settings,
+    configs: &mut Map<String, Value>,
+) -> Result<StoreFiles, InterchangeError> {
+    let mut files = StoreFiles::default();
+    let names_file = |key: &str| key.ends_with("store.location") || key.ends_with(KEY_SET_URL);
+    for (_, value) in settings.iter_mut().filter(|(key, _)| names_file(key)) {
+        let path = value.strip_prefix("file://").or(value.strip_prefix("file:")).unwrap_or(value).to_owned();
+        let Ok(name) = Path::new(&path).strip_prefix(source.security()) else {
+            let path = literal(&path);
+            let mount = json!({ "type": "bind", "source": path, "target": path, "read_only": true });
+            if !files.bind_mounts.contains(&mount) {
+                files.bind_mounts.push(mount);
+            }
+            continue;
+        };
+
+        let name = name.to_string_lossy().replace('/', "-");
+        let content =
+            kr_text::file::read(Path::new(&path)).map_err(InterchangeError::at("read", Path::new(&path)))?;
+        configs.insert(name.clone(), inline(&content));
+        *value = value.replace(&path, &format!("{SECRETS}/{name}"));
+        files.config_names.push(name);
+    }
+    Ok(files)
 }
 
 /// Returns the cluster id, feature levels and first users as options of `kafka-storage.sh format`, one in each line.

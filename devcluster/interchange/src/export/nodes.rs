@@ -48,6 +48,15 @@ pub(super) enum Network {
     Containers,
 }
 
+/// Listener of one node.
+struct Endpoint<'a> {
+    name: &'a str,
+    /// Port that it binds.
+    port: u16,
+    /// Host and port that it advertises.
+    advertised: String,
+}
+
 /// Settings of all nodes of an exported cluster.
 pub(super) struct NodeSettings<'a> {
     source: &'a Source<'a>,
@@ -133,29 +142,13 @@ impl<'a> NodeSettings<'a> {
         let listeners = &self.source.listeners;
         let bound_host = if self.network == Network::Loopback { LOOPBACK } else { "0.0.0.0" };
 
-        // Name, bound port, and advertised address.
-        let mut own: Vec<(&str, u16, String)> = Vec::new();
-        if node.roles.is_broker() {
-            for listener in &listeners.brokers {
-                let port = node.listener_ports.get(&listener.name).copied().unwrap_or(node.broker_port);
-                let public = listener.port_to_advertise(port, self.source.state.broker_position(node.id));
-                let host = advertised_host(&self.source.settings, listener);
-                own.push((listener.name.as_str(), port, format!("{host}:{public}")));
-            }
-            let port = self.replication_port(node);
-            if let Some(name) = self.replication.as_deref() {
-                own.push((name, port, format!("{}:{port}", self.host(node))));
-            }
-        }
-        if node.roles.is_controller() {
-            let port = node.controller_port;
-            own.push((listeners.controller.name.as_str(), port, format!("{}:{port}", self.host(node))));
-        }
-
-        let bound = own.iter().map(|(name, port, _)| format!("{name}://{bound_host}:{port}"));
+        let endpoints = self.endpoints(node);
+        let bound =
+            endpoints.iter().map(|Endpoint { name, port, .. }| format!("{name}://{bound_host}:{port}"));
         set(settings, "listeners", bound.collect::<Vec<_>>().join(","));
-        let public = own.iter().map(|(name, _, address)| format!("{name}://{address}"));
-        set(settings, "advertised.listeners", public.collect::<Vec<_>>().join(","));
+        let advertised =
+            endpoints.iter().map(|Endpoint { name, advertised, .. }| format!("{name}://{advertised}"));
+        set(settings, "advertised.listeners", advertised.collect::<Vec<_>>().join(","));
 
         let between_nodes = if self.password.is_some() {
             SecurityProtocol::SaslPlaintext
@@ -175,6 +168,34 @@ impl<'a> NodeSettings<'a> {
         );
         // Kafka does not accept it together with `inter.broker.listener.name`.
         settings.remove("security.inter.broker.protocol");
+    }
+
+    /// Returns the listeners that a node opens: for clients, for other brokers, and as a controller.
+    fn endpoints(&self, node: &NodeState) -> Vec<Endpoint<'_>> {
+        let listeners = &self.source.listeners;
+        let for_nodes =
+            |name, port: u16| Endpoint { name, port, advertised: format!("{}:{port}", self.host(node)) };
+
+        let mut endpoints = Vec::new();
+        if node.roles.is_broker() {
+            for listener in &listeners.brokers {
+                let port = node.listener_ports.get(&listener.name).copied().unwrap_or(node.broker_port);
+                let public = listener.port_to_advertise(port, self.source.state.broker_position(node.id));
+                let host = advertised_host(&self.source.settings, listener);
+                endpoints.push(Endpoint {
+                    name: &listener.name,
+                    port,
+                    advertised: format!("{host}:{public}"),
+                });
+            }
+            if let Some(name) = self.replication.as_deref() {
+                endpoints.push(for_nodes(name, self.replication_port(node)));
+            }
+        }
+        if node.roles.is_controller() {
+            endpoints.push(for_nodes(listeners.controller.name.as_str(), node.controller_port));
+        }
+        endpoints
     }
 
     /// Returns the names of the listeners that only nodes use.

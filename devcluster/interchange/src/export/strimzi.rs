@@ -64,19 +64,7 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     let mut exported = source.begin();
     let name = resource_name(&source.state.name, CLUSTER_NAME_MAX);
 
-    let mut settings = source.settings.clone();
-    let first_broker =
-        source.state.nodes.iter().find(|node| node.roles.is_broker()).map(|node| node.id.to_string());
-    settings.extend(source.dynamic_configs(""));
-    // Strimzi has one config for all brokers.
-    settings.extend(first_broker.iter().flat_map(|broker| source.dynamic_configs(broker)));
-    if !source.state.node_properties.is_empty() {
-        let nodes = named("node", source.state.node_properties.keys());
-        exported
-            .warnings
-            .push(format!("Strimzi has one config for all nodes, so the settings of {nodes} are left out"));
-    }
-
+    let settings = shared_settings(source, &mut exported.warnings);
     let listeners = listeners(source, &settings);
     let uses_login = |kind: &str| listeners.iter().any(|listener| listener["authentication"]["type"] == kind);
     let logins = Logins { has_certificates: uses_login("tls"), has_scram: uses_login("scram-sha-512") };
@@ -103,22 +91,40 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
     exported.commands.push(command);
     cluster_file::write(source, &mut exported)?;
 
-    if source.listeners.brokers.iter().any(|listener| listener.protocol.is_tls()) {
-        exported
-            .warnings
-            .push("Strimzi issues its own certificates, so clients need new client files".to_owned());
-    }
-    if source.listeners.brokers.iter().any(|listener| client_auth(listener) == Some("requested")) {
-        let warning =
-            "Strimzi has no optional client certificates, so the clients of such a listener are anonymous";
-        exported.warnings.push(warning.to_owned());
-    }
+    warn_about_certificates(source, &mut exported.warnings);
 
     // Reading the source has written certificates and client files, which are of no use with Strimzi.
     if source.security().exists() {
         fs::remove_dir_all(source.security()).map_err(InterchangeError::at("delete", &source.security()))?;
     }
     Ok(exported)
+}
+
+/// Returns the one config that Strimzi has for all nodes. It includes the dynamic configs of the first broker.
+fn shared_settings(source: &Source<'_>, warnings: &mut Vec<String>) -> Settings {
+    let mut settings = source.settings.clone();
+    let first_broker =
+        source.state.nodes.iter().find(|node| node.roles.is_broker()).map(|node| node.id.to_string());
+    settings.extend(source.dynamic_configs(""));
+    settings.extend(first_broker.iter().flat_map(|broker| source.dynamic_configs(broker)));
+
+    if !source.state.node_properties.is_empty() {
+        let nodes = named("node", source.state.node_properties.keys());
+        warnings
+            .push(format!("Strimzi has one config for all nodes, so the settings of {nodes} are left out"));
+    }
+    settings
+}
+
+fn warn_about_certificates(source: &Source<'_>, warnings: &mut Vec<String>) {
+    if source.listeners.brokers.iter().any(|listener| listener.protocol.is_tls()) {
+        warnings.push("Strimzi issues its own certificates, so clients need new client files".to_owned());
+    }
+    if source.listeners.brokers.iter().any(|listener| client_auth(listener) == Some("requested")) {
+        let warning =
+            "Strimzi has no optional client certificates, so the clients of such a listener are anonymous";
+        warnings.push(warning.to_owned());
+    }
 }
 
 /// Returns one pool for each combination of roles.

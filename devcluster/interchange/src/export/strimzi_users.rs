@@ -82,20 +82,7 @@ pub(super) fn users(
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Value>, InterchangeError> {
     let mut users = permissions(manifest, logins, warnings);
-    // The generated users have client certificates, so they are included only if a listener accepts those.
-    let mut generated = SecurityDir::of(source.cluster_dir).users()?;
-    if !logins.has_certificates {
-        generated.clear();
-    }
-    let names = manifest.users.iter().flat_map(|users| users.keys().cloned()).chain(generated.into_keys());
-    let (valid, invalid): (Vec<String>, Vec<String>) = names.partition(|name| is_resource_name(name));
-    if !invalid.is_empty() {
-        warnings.push(format!(
-            "the resources leave out the {}: Kubernetes allows no such name",
-            named("user", invalid)
-        ));
-    }
-    for name in valid {
+    for name in user_names(source, manifest, logins, warnings)? {
         users.entry(name).or_default();
     }
 
@@ -108,7 +95,8 @@ pub(super) fn users(
     let mut resources = Vec::new();
     for (name, user) in users {
         let mut spec = json!({});
-        if user.has_certificate || (logins.has_certificates && !has_scram(&name)) {
+        let uses_certificate = user.has_certificate || (logins.has_certificates && !has_scram(&name));
+        if uses_certificate {
             spec["authentication"] = json!({ "type": "tls" });
         } else if has_scram(&name) {
             spec["authentication"] = json!({ "type": "scram-sha-512" });
@@ -117,11 +105,7 @@ pub(super) fn users(
                 let reference =
                     json!({ "valueFrom": { "secretKeyRef": { "name": secret, "key": "password" } } });
                 spec["authentication"]["password"] = reference;
-                let metadata = json!({ "name": secret });
-                let data = json!({ "password": password });
-                resources.push(
-                    json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data }),
-                );
+                resources.push(password_secret(&secret, password));
             }
         }
 
@@ -136,6 +120,36 @@ pub(super) fn users(
     Ok(resources)
 }
 
+/// Returns the names of the SCRAM users and of the generated users. Warns of those that Kubernetes does not allow.
+fn user_names(
+    source: &Source<'_>,
+    manifest: &Manifest,
+    logins: Logins,
+    warnings: &mut Vec<String>,
+) -> Result<Vec<String>, InterchangeError> {
+    // The generated users have client certificates, so they are included only if a listener accepts those.
+    let mut generated = SecurityDir::of(source.cluster_dir).users()?;
+    if !logins.has_certificates {
+        generated.clear();
+    }
+
+    let names = manifest.users.iter().flat_map(|users| users.keys().cloned()).chain(generated.into_keys());
+    let (valid, invalid): (Vec<String>, Vec<String>) = names.partition(|name| is_resource_name(name));
+    if !invalid.is_empty() {
+        warnings.push(format!(
+            "the resources leave out the {}: Kubernetes allows no such name",
+            named("user", invalid)
+        ));
+    }
+    Ok(valid)
+}
+
+fn password_secret(name: &str, password: &str) -> Value {
+    let metadata = json!({ "name": name });
+    let data = json!({ "password": password });
+    json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data })
+}
+
 /// Returns the ACLs and quotas by the name of their resource, and warns of those that no resource can have.
 fn permissions(
     manifest: &Manifest,
@@ -143,29 +157,32 @@ fn permissions(
     warnings: &mut Vec<String>,
 ) -> BTreeMap<String, KafkaUser> {
     let mut users: BTreeMap<String, KafkaUser> = BTreeMap::new();
-    let mut other_acls = 0_usize;
+    let mut left_out_acls = 0_usize;
     for acl in manifest.acls.iter().flatten() {
-        let name = acl.principal.strip_prefix("User:");
-        match rule(acl).and_then(|rule| Some((user_of(&mut users, name?, logins)?, rule))) {
-            Some((user, rule)) => user.add_rule(rule),
-            None => other_acls += 1,
+        if let Some(rule) = rule(acl)
+            && let Some(name) = acl.principal.strip_prefix("User:")
+            && let Some(user) = user_of(&mut users, name, logins)
+        {
+            user.add_rule(rule);
+        } else {
+            left_out_acls += 1;
         }
     }
 
-    let mut other_quotas = 0_usize;
+    let mut left_out_quotas = 0_usize;
     for (entity, values) in manifest.quotas.iter().flatten() {
         // A `KafkaUser` has only the quotas of one named user, without a client id.
         let name = if entity.0.len() == 1 { entity.0.get("user").and_then(Option::as_deref) } else { None };
         match name.and_then(|name| user_of(&mut users, name, logins)) {
             Some(user) => user.quotas.extend(values.iter().filter_map(|(key, value)| quota(key, *value))),
-            None => other_quotas += 1,
+            None => left_out_quotas += 1,
         }
     }
 
-    for (count, noun) in
-        [(other_acls, "ACL"), (other_quotas, "quota")].into_iter().filter(|(count, _)| *count > 0)
-    {
-        warnings.push(format!("a KafkaUser cannot express {}; see cluster.yaml", counted(count, noun)));
+    for (count, noun) in [(left_out_acls, "ACL"), (left_out_quotas, "quota")] {
+        if count > 0 {
+            warnings.push(format!("a KafkaUser cannot express {}; see cluster.yaml", counted(count, noun)));
+        }
     }
     users
 }

@@ -91,6 +91,7 @@ impl Directories {
         else {
             return Err(uses_zookeeper(path));
         };
+        // Brokers in ZooKeeper mode write version 0 of the file, and KRaft nodes version 1.
         if version == 0 {
             self.formatted_for_zookeeper = Some(path.to_owned());
         }
@@ -110,12 +111,13 @@ impl Directories {
         self.cluster_id = cluster_id;
 
         let has_metadata = |dir: &Path| dir.join(layout::METADATA_DIR).exists();
-        // A node has only one metadata log.
-        let is_same = |other: &&SourceDir| {
-            (id.is_some() && other.id == id) || (has_metadata(path) && has_metadata(&other.content.path))
+        let is_other_version = |other: &&SourceDir| {
+            let has_same_id = id.is_some() && other.id == id;
+            // A node has only one metadata log, so two directories with one are versions of each other.
+            has_same_id || (has_metadata(path) && has_metadata(&other.content.path))
         };
-        let own = self.by_node.entry(node).or_default();
-        if let Some(other) = own.iter().find(is_same) {
+        let dirs_of_node = self.by_node.entry(node).or_default();
+        if let Some(other) = dirs_of_node.iter().find(is_other_version) {
             return Err(InterchangeError::refused(
                 format!(
                     "{shown} and {} are versions of one directory of node {node}",
@@ -124,7 +126,7 @@ impl Directories {
                 "leave out one of them",
             ));
         }
-        own.push(SourceDir { content: LogDir::list(path)?, id });
+        dirs_of_node.push(SourceDir { content: LogDir::list(path)?, id });
         Ok(())
     }
 }

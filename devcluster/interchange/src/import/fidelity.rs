@@ -58,7 +58,7 @@ pub(super) fn differences(
     let is_absent = |id: &NodeId| !directories.by_node.contains_key(id);
     let absent_voters: Vec<NodeId> = log.voters.iter().copied().filter(is_absent).collect();
     if !absent_voters.is_empty() {
-        // Every committed record is on at least one voter of a majority.
+        // If a majority of the voters is present, at least one of them has every committed record.
         let has_majority = absent_voters.len() * 2 < log.voters.len();
         let effect = if has_majority {
             "the quorum is smaller"
@@ -79,9 +79,9 @@ pub(super) fn differences(
     }
 
     for broker in image.brokers() {
-        let Some(given) = directories.by_node.get(&broker.id) else { continue };
+        let Some(imported) = directories.by_node.get(&broker.id) else { continue };
         let absent_dirs: Vec<_> =
-            broker.directories.iter().filter(|id| given.iter().all(|dir| dir.id != Some(**id))).collect();
+            broker.directories.iter().filter(|id| imported.iter().all(|dir| dir.id != Some(**id))).collect();
         if !absent_dirs.is_empty() {
             let absent_dirs = named("directory id", absent_dirs);
             found.push(format!(
