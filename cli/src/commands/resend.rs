@@ -214,21 +214,7 @@ async fn prepare(
     let plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
 
     warn_of_notices(&plan.tally, context);
-    if plan.tally.done_before > 0 {
-        let records = counted(plan.tally.done_before, "record");
-        context.note(&format!(
-            "left out {records} that earlier runs have sent or skipped; --again includes them"
-        ));
-    }
-    if plan.tally.unmatched > 0 {
-        context.note(&format!("--where leaves out {}", counted(plan.tally.unmatched, "record")));
-    }
-    if plan.tally.copies > 0 {
-        let letters = counted(plan.tally.copies, "dead letter");
-        context.warn(&format!(
-            "warning: cannot read the originals of {letters}, so only key and value are sent"
-        ));
-    }
+    report_omissions(&plan.tally, context);
     if decoder.has_skipped_frames() {
         context.warn(
             "warning: values start with a schema id, but --where has no schema registry to decode them",
@@ -238,6 +224,25 @@ async fn prepare(
     let resend = plan.describe(&client).await;
     let reviewed = change::review(context, Change::ResendRecords(resend.clone()).into()).await?;
     Ok((plan, resend, reviewed))
+}
+
+/// Reports the records that are left out, and those that are sent only in part.
+fn report_omissions(tally: &Tally, context: &mut Context) {
+    if tally.done_before > 0 {
+        let records = counted(tally.done_before, "record");
+        context.note(&format!(
+            "left out {records} that earlier runs have sent or skipped; --again includes them"
+        ));
+    }
+    if tally.unmatched > 0 {
+        context.note(&format!("--where leaves out {}", counted(tally.unmatched, "record")));
+    }
+    if tally.copies > 0 {
+        let letters = counted(tally.copies, "dead letter");
+        context.warn(&format!(
+            "warning: cannot read the originals of {letters}, so only key and value are sent"
+        ));
+    }
 }
 
 /// Tests a record. Unlike `kr consume`, it does not select one that might match if it could be decoded.

@@ -104,34 +104,20 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     let election = if args.unclean { Election::Unclean } else { Election::Preferred };
     let client = context.client().await?;
     let mut report = Report::default();
-    let named = select_partitions(args, context, &client, &mut report.failures).await?;
-
-    let mut pending = Vec::new();
-    for topic_partition in &named.partitions {
-        let Some(partition) = named.partition(topic_partition) else { continue };
-        let outlook = predict_result(election, partition);
-        // With --all, partitions that need no election are not listed.
-        if outlook == ExpectedResult::Unchanged && args.all {
-            continue;
-        }
-        let before = partition.leader.map(|node| node.0);
-        match outlook {
-            ExpectedResult::Unchanged => {
-                report.items.push(row(topic_partition, before, before, ElectionOutcome::Unchanged))
-            }
-            ExpectedResult::Elects(leader) => {
-                pending.push(topic_partition.clone());
-                report.items.push(row(topic_partition, before, leader, ElectionOutcome::Planned));
-            }
-            ExpectedResult::Cannot => report.failures.push(election_failure(election, topic_partition)),
-        }
+    let selected = select_partitions(args, context, &client, &mut report.failures).await?;
+    let pending = plan_elections(election, &selected, &mut report);
+    // With --all, partitions that need no election are not listed.
+    if args.all {
+        report.items.retain(|row| row.outcome != ElectionOutcome::Unchanged);
     }
 
     // Before an unclean election, the replicas are reordered so that the most complete one is elected.
-    let moves =
-        if args.unclean { most_complete_first(&client, &named.topics, &pending).await } else { Vec::new() };
-    // These predictions remain in a dry run. After an election, the real leaders replace them.
-    let mut known_leaders: BTreeMap<String, _> =
+    let moves = if args.unclean {
+        most_complete_first(&client, &selected.topics, &pending).await
+    } else {
+        Vec::new()
+    };
+    let predicted_leaders: BTreeMap<String, _> =
         moves.iter().map(|reorder| (reorder.partition.to_string(), Some(reorder.to[0].0))).collect();
 
     let mut changes = Vec::new();
@@ -147,31 +133,66 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     .await?;
 
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        let needless = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
         // The election is the last step.
         let is_election_sent = sent.steps == reviewed.intent().changes.len();
-        report.items.retain_mut(|row| {
-            let target =
-                Target::Partition(TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)));
-            if row.outcome == ElectionOutcome::Planned && !args.change.dry_run {
-                row.outcome = if needless.contains(&target) {
-                    ElectionOutcome::Unchanged
-                } else {
-                    ElectionOutcome::Elected
-                };
-            }
-            row.outcome == ElectionOutcome::Unchanged || (is_election_sent && sent.is_made(&target))
+        let already_led = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
+        if !args.change.dry_run {
+            set_outcomes(&mut report.items, &already_led);
+        }
+        report.items.retain(|row| {
+            let has_succeeded = is_election_sent && sent.is_made(&target_of(row));
+            has_succeeded || row.outcome == ElectionOutcome::Unchanged
         });
     })
     .await?;
 
-    if !args.change.dry_run && !pending.is_empty() {
-        known_leaders = leaders(&client, &pending.into_iter().collect()).await;
-    }
+    let new_leaders = if args.change.dry_run || pending.is_empty() {
+        predicted_leaders
+    } else {
+        leaders(&client, &pending.into_iter().collect()).await
+    };
     for row in &mut report.items {
-        row.leader = known_leaders.get(&row.name()).copied().unwrap_or(row.leader);
+        if let Some(leader) = new_leaders.get(&row.name()) {
+            row.leader = *leader;
+        }
     }
     context.show(&report)
+}
+
+/// Adds the expected result for each partition to the report, and returns the partitions that need an election.
+fn plan_elections(
+    election: Election,
+    selected: &SelectedPartitions,
+    report: &mut Report<ElectionRow>,
+) -> Vec<TopicPartition> {
+    let mut pending = Vec::new();
+    for topic_partition in &selected.partitions {
+        let Some(partition) = selected.partition(topic_partition) else { continue };
+        let before = partition.leader.map(|node| node.0);
+        match predict_result(election, partition) {
+            ExpectedResult::Unchanged => {
+                report.items.push(row(topic_partition, before, before, ElectionOutcome::Unchanged))
+            }
+            ExpectedResult::Elects(leader) => {
+                pending.push(topic_partition.clone());
+                report.items.push(row(topic_partition, before, leader, ElectionOutcome::Planned));
+            }
+            ExpectedResult::Cannot => report.failures.push(election_failure(election, topic_partition)),
+        }
+    }
+    pending
+}
+
+/// Marks the planned rows as elected, except for the partitions that already had the right leader.
+fn set_outcomes(rows: &mut [ElectionRow], already_led: &BTreeSet<Target>) {
+    for row in rows.iter_mut().filter(|row| row.outcome == ElectionOutcome::Planned) {
+        let was_needless = already_led.contains(&target_of(row));
+        row.outcome = if was_needless { ElectionOutcome::Unchanged } else { ElectionOutcome::Elected };
+    }
+}
+
+fn target_of(row: &ElectionRow) -> Target {
+    Target::Partition(TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)))
 }
 
 async fn select_partitions(

@@ -90,22 +90,22 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let client = context.client().await?;
     let mut report = Report::default();
 
-    // A broker that is cut off from the controllers keeps reporting its last ISRs.
+    // A broker that is cut off from the controllers keeps reporting its last ISRs, so use one that is up to date.
     client.catch_up(&[]).await;
-    let mut all = client.list_topics().await?;
+    let mut all_topics = client.list_topics().await?;
     if args.selection.is_empty() {
-        leave_out_ignored(&mut all, context);
+        leave_out_ignored(&mut all_topics, context);
     }
-    let added = kr_collect::added_replicas(&client, &all).await;
+    let added_replicas = kr_collect::added_replicas(&client, &all_topics).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
 
     let named = if args.selection.is_empty() {
-        unhealthy_partitions(&all, &added, &silence.brokers, context)
+        unhealthy_partitions(&all_topics, &added_replicas, &silence.brokers, context)
     } else {
         args.selection.find(&client, &mut report.failures).await?
     };
     if args.selection.is_empty() && named.partitions.is_empty() {
-        // An empty list would claim that all partitions are healthy.
+        // An empty list claims that all partitions are healthy, so hidden topics and doubts are failures here.
         report.failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
         report.failures.extend(silence.doubts);
         return context.show(&report);
@@ -115,26 +115,39 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         return context.show(&report);
     }
 
+    explain(&client, &named, &silence.brokers, args.interval, &mut report, context).await?;
+    context.show(&report)
+}
+
+/// Adds an explanation of each partition to the report, from the causes in the cluster and from two observations of the
+/// replicas, `interval` apart.
+async fn explain(
+    client: &Client,
+    named: &SelectedPartitions,
+    silent_brokers: &BTreeSet<NodeId>,
+    interval: Duration,
+    report: &mut Report<PartitionExplanation>,
+    context: &mut Context,
+) -> Result<(), CliError> {
     let topics = named.topics.iter().map(|topic| topic.name.clone()).collect();
     let Reading { facts, gaps, .. } =
-        Reading::of(&client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
+        Reading::of(client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
     if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
         context.warn(&format!("warning: hanging transactions are unknown: {}", failure.message));
     }
     let causes = diagnose(&facts);
 
-    let silent = &silence.brokers;
     let began = Instant::now();
-    let before = observe::replicas(&client, &named.topics, &named.partitions, silent).await;
-    tokio::time::sleep(args.interval).await;
+    let before = observe::replicas(client, &named.topics, &named.partitions, silent_brokers).await;
+    tokio::time::sleep(interval).await;
     // The pause does not count against the timeout.
-    client.options().deadline.extend(args.interval);
+    client.options().deadline.extend(interval);
 
     // Leaders and ISRs may have changed between the two requests, so use the newer state.
     let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
-    let again = successes(client.describe_topics(&names).await?, &mut report.failures);
-    let topics: Vec<Topic> = again.into_iter().map(|(_, topic)| topic).collect();
-    let now = observe::replicas(&client, &topics, &named.partitions, silent).await;
+    let described = successes(client.describe_topics(&names).await?, &mut report.failures);
+    let topics: Vec<Topic> = described.into_iter().map(|(_, topic)| topic).collect();
+    let now = observe::replicas(client, &topics, &named.partitions, silent_brokers).await;
     let between = began.elapsed();
 
     for partition in &named.partitions {
@@ -143,7 +156,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
                 .or_else(|| row(partition, [&before, &now], between, &facts, &causes)),
         );
     }
-    context.show(&report)
+    Ok(())
 }
 
 fn leave_out_ignored(topics: &mut Vec<Topic>, context: &mut Context) {

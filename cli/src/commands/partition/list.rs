@@ -1,8 +1,9 @@
 //! `kr partition list`: lists partitions of all or some topics.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{EligibleReplicas, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::topic::health::HealthFacts;
@@ -71,53 +72,22 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let facts = HealthFacts::look_up(&client, &all, args.health.needs_min_isr()).await;
     report.failures.extend(facts.unjudged.clone());
 
-    let mut wanted = Vec::new();
-    for topic in &topics {
-        let name: Arc<str> = topic.name.as_str().into();
-        let is_wanted = |partition: &&Partition| args.health.wants(facts.judge(topic, partition));
-        for partition in topic.partitions.iter().filter(is_wanted) {
-            let matches_leader =
-                args.leader.is_none_or(|id| partition.leader.is_some_and(|leader| leader.0 == id));
-            let matches_broker =
-                args.broker.is_none_or(|id| partition.replicas.iter().any(|node| node.0 == id));
-            if matches_leader && matches_broker {
-                wanted.push((TopicPartition::new(Arc::clone(&name), partition.id), partition));
-            }
-        }
-    }
-
+    let selected = select_partitions(args, &topics, &facts);
     let partitions: Vec<TopicPartition> =
-        wanted.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
-    // Only a replica outside the ISR can be eligible. One other partition shows whether the cluster reports them at all.
-    let out_of_sync = wanted.iter().filter(|(_, partition)| !is_in_sync(partition));
-    let asked = wanted.first().into_iter().chain(out_of_sync);
-    let mut names: Vec<&str> = asked.map(|(name, _)| &*name.topic).collect();
-    names.dedup();
-    let (ends, eligible) = tokio::join!(Ends::of(&client, &partitions), client.eligible_replicas(&names));
-    let eligible = eligible.ok().flatten();
+        selected.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
+    let (ends, eligible) =
+        tokio::join!(Ends::of(&client, &partitions), eligible_replicas(&client, &selected));
 
-    let row = |(topic_partition, partition): &(TopicPartition, &Partition)| PartitionListRow {
-        topic: topic_partition.topic.to_string(),
-        partition: PartitionRow::of(
-            topic_partition,
-            partition,
-            &ends,
-            eligible.as_ref(),
-            &facts.reassignments,
-        ),
-    };
-    report.items = wanted.iter().map(row).collect();
-
-    // In-sync partitions that were not asked about get empty lists, if the cluster reports such lists.
-    if let Some(sample) = eligible.iter().flat_map(|all| all.values()).next() {
-        let in_sync =
-            report.items.iter_mut().zip(&wanted).filter(|(_, (_, partition))| is_in_sync(partition));
-        for (PartitionListRow { partition: row, .. }, _) in in_sync {
-            row.eligible_leader_replicas =
-                row.eligible_leader_replicas.take().or(sample.eligible.as_ref().map(|_| Vec::new()));
-            row.last_known_eligible =
-                row.last_known_eligible.take().or(sample.last_known.as_ref().map(|_| Vec::new()));
+    let any_eligible = eligible.as_ref().and_then(|all| all.values().next());
+    for (topic_partition, partition) in &selected {
+        let mut row =
+            PartitionRow::of(topic_partition, partition, &ends, eligible.as_ref(), &facts.reassignments);
+        if is_in_sync(partition)
+            && let Some(example) = any_eligible
+        {
+            add_empty_eligible_lists(&mut row, example);
         }
+        report.items.push(PartitionListRow { topic: topic_partition.topic.to_string(), partition: row });
     }
 
     // A filter by health may miss partitions if the state is unconfirmed, so doubts are failures then.
@@ -127,6 +97,52 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         warn_without_controller(&client, context).await;
     }
     context.show(&report)
+}
+
+/// Returns the partitions that match the filters by health, leader and broker.
+fn select_partitions<'a>(
+    args: &ListArgs,
+    topics: &'a [Topic],
+    facts: &HealthFacts,
+) -> Vec<(TopicPartition, &'a Partition)> {
+    let mut selected = Vec::new();
+    for topic in topics {
+        let name: Arc<str> = topic.name.as_str().into();
+        for partition in &topic.partitions {
+            let matches_health = args.health.wants(facts.judge(topic, partition));
+            let matches_leader =
+                args.leader.is_none_or(|id| partition.leader.is_some_and(|leader| leader.0 == id));
+            let matches_broker =
+                args.broker.is_none_or(|id| partition.replicas.iter().any(|node| node.0 == id));
+            if matches_health && matches_leader && matches_broker {
+                selected.push((TopicPartition::new(Arc::clone(&name), partition.id), partition));
+            }
+        }
+    }
+    selected
+}
+
+/// Requests the eligible leader replicas of the topics with partitions that are not in sync, because only a replica
+/// outside the ISR can be eligible. The first topic is always included, to show whether the cluster reports them at all.
+async fn eligible_replicas(
+    client: &Client,
+    partitions: &[(TopicPartition, &Partition)],
+) -> Option<BTreeMap<TopicPartition, EligibleReplicas>> {
+    let out_of_sync = partitions.iter().filter(|(_, partition)| !is_in_sync(partition));
+    let asked = partitions.first().into_iter().chain(out_of_sync);
+    let mut names: Vec<&str> = asked.map(|(topic_partition, _)| &*topic_partition.topic).collect();
+    names.dedup();
+    client.eligible_replicas(&names).await.ok().flatten()
+}
+
+/// Replaces unknown lists of eligible replicas by empty ones, if `example` shows that the cluster reports such lists.
+fn add_empty_eligible_lists(row: &mut PartitionRow, example: &EligibleReplicas) {
+    if example.eligible.is_some() {
+        row.eligible_leader_replicas.get_or_insert_default();
+    }
+    if example.last_known.is_some() {
+        row.last_known_eligible.get_or_insert_default();
+    }
 }
 
 fn is_in_sync(partition: &Partition) -> bool {

@@ -80,11 +80,13 @@ impl PartitionSelection {
             }
         }
 
-        let topic_names: BTreeSet<&String> = self.topics.iter().collect();
-        let selected_by_topic = named.topics.iter().filter(|topic| topic_names.contains(&topic.name));
-        failures
-            .extend(selected_by_topic.clone().filter_map(|topic| self.partitions.as_ref()?.missing(topic)));
-        named.partitions.extend(measure::selected_partitions(selected_by_topic, self.partitions.as_ref()));
+        let names_in_option: BTreeSet<&String> = self.topics.iter().collect();
+        let topics_in_option = named.topics.iter().filter(|topic| names_in_option.contains(&topic.name));
+        if let Some(numbers) = &self.partitions {
+            failures.extend(topics_in_option.clone().filter_map(|topic| numbers.missing(topic)));
+        }
+        named.partitions.extend(measure::selected_partitions(topics_in_option, self.partitions.as_ref()));
+
         named.partitions.sort();
         named.partitions.dedup();
         Ok(named)

@@ -190,10 +190,10 @@ pub async fn run(args: &PerfArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
     change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
         let measurement = RefCell::new(Measurement::default());
-        let must_delete = Flag::new(topic.temporary.is_some());
+        let must_delete_topic = Flag::new(topic.temporary.is_some());
         let running = async {
             if let Some(new) = &topic.temporary {
-                create(&client, new, &must_delete).await?;
+                create(&client, new, &must_delete_topic).await?;
             }
             phases::write_and_read(&client, &topic.name, args, options, &measurement).await
         };
@@ -201,8 +201,10 @@ pub async fn run(args: &PerfArgs, context: &mut Context) -> Result<Exit, CliErro
         is_interrupted.set(outcome.is_none());
 
         report.items = report::rows(&topic.name, &measurement.borrow(), args.rate, context);
-        report.failures.extend(outcome.and_then(Result::err).as_ref().map(Failure::of_command));
-        if must_delete.get() {
+        if let Some(Err(error)) = &outcome {
+            report.failures.push(Failure::of_command(error));
+        }
+        if must_delete_topic.get() {
             report.failures.extend(delete(&client, &topic.name, is_interrupted.get()).await.err());
         }
         Ok(None)

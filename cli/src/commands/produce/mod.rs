@@ -323,7 +323,7 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
         connected = Sending::connect(&args, topic.as_ref(), context) => connected,
         () = signals::interrupted() => Err(sending::interruption()),
     };
-    let (mut inputs, sent, limits) = match connected {
+    let (inputs, sent, limits) = match connected {
         Ok(mut sending) => {
             // If the schema allows no array as a value, an array in the input is a list of records.
             let refuses_arrays =
@@ -335,22 +335,31 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
             let sent = sending.send(&mut inputs, &mut deliveries, context).await;
             (inputs, sent, Some(sending.feed.limits))
         }
-        // Standard input may still start with the password, which must not be saved.
-        Err(error) if context.global.sasl_password_stdin && args.reads_stdin() => return Err(error),
-        Err(error) if args.failed.is_none() || error.kind == Kind::Usage => return Err(error),
+        Err(error) if !saves_input_after(&error, &args, context) => return Err(error),
         // The connection has failed, but the input is still read, so that `--failed` saves it.
         Err(error) => {
             (Inputs::read(args.sources(context)?, rules, Box::new(|| LONGEST_BYTES)), Err(error), None)
         }
     };
 
-    // Input that was not sent is counted for the report, and saved with `--failed`.
-    let mut unread = Unread::default();
     let time_limit = failed::time_for_the_rest(&args, sending::is_interrupted(&sent), context);
+    let unread = account_for_unsent(inputs, &mut deliveries, time_limit).await;
+    report::print(ProduceResults { deliveries, unread, stop: sent.err(), limits }, &args, context).await
+}
+
+/// Returns true if the input is saved with `--failed` although connecting has ended with this error.
+fn saves_input_after(error: &CliError, args: &ProduceArgs, context: &Context) -> bool {
+    // Standard input may still start with the password, which must not be saved.
+    let may_contain_password = context.global.sasl_password_stdin && args.reads_stdin();
+    args.failed.is_some() && error.kind != Kind::Usage && !may_contain_password
+}
+
+/// Counts the input that was not sent, and saves it with `--failed`. Reads for at most `time_limit`.
+async fn account_for_unsent(mut inputs: Inputs, deliveries: &mut Deliveries, time_limit: Duration) -> Unread {
+    let mut unread = Unread::default();
     let reading =
         tokio::time::timeout(time_limit, unread.read_rest(&mut inputs, deliveries.failed_file.as_mut()));
     sending::finish(reading).await;
     unread.give_up(inputs, deliveries.failed_file.as_mut());
-
-    report::print(ProduceResults { deliveries, unread, stop: sent.err(), limits }, &args, context).await
+    unread
 }

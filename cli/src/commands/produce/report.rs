@@ -64,9 +64,9 @@ pub(super) async fn print(
 ) -> Result<Exit, CliError> {
     let ProduceResults { mut deliveries, mut unread, stop, limits } = results;
     let is_interrupted = stop.as_ref().is_some_and(|error| error.kind == Kind::Interrupted);
-    // Ctrl-C is a usual way to end typed input.
-    if is_interrupted && context.io.stdin_is_terminal && args.files.is_empty() && unread.origins.count() == 0
-    {
+    // Ctrl-C is a usual way to end typed input, so the input that did not follow is not reported as unread.
+    let is_typed = context.io.stdin_is_terminal && args.files.is_empty();
+    if is_interrupted && is_typed && unread.origins.count() == 0 {
         unread = Unread::default();
     }
 
@@ -75,19 +75,7 @@ pub(super) async fn print(
     let limits = if is_interrupted { None } else { limits };
     let mut report = record_report(&deliveries, limits).await;
     let mut exit = stop.as_ref().map_or(Exit::of(&report), |error| error.kind.into());
-    let is_for_people = args.output.is_for_people();
-    if let Some(error) = &stop
-        && !(is_interrupted && is_for_people)
-    {
-        report.failures.push(Failure::of_command(error));
-    }
-    if args.txn.is_some() && !deliveries.unknown.is_empty() {
-        let message = format!("the transaction may have been committed: {}", deliveries.unknown);
-        report.failures.push(Failure::new("UNKNOWN_OUTCOME", "", message));
-    }
-    if !unread.origins.is_empty() {
-        report.failures.push(Failure::new("NOT_READ", "", format!("not read: {}", unread.origins)));
-    }
+    report.failures.extend(command_failures(stop.as_ref(), &deliveries, &unread, args));
 
     let summary = ProduceSummary::of(&deliveries, &unread);
     let verb = if args.producer.acks == Acks::None { "sent without acknowledgement" } else { "written" };
@@ -99,12 +87,14 @@ pub(super) async fn print(
             report
                 .failures
                 .push(failure.hint("the saved records are incomplete: use the positions in this report"));
-            exit = if exit == Exit::DONE { Exit::FAILED } else { exit };
+            if exit == Exit::DONE {
+                exit = Exit::FAILED;
+            }
         }
     }
 
     // In text output, the number of records is sufficient, and standard output remains empty.
-    if is_for_people {
+    if args.output.is_for_people() {
         context.print_failures(&report.failures);
     } else {
         context.view.format = args.output;
@@ -115,6 +105,32 @@ pub(super) async fn print(
         context.warn(&format!("hint: {hint}"));
     }
     Ok(exit)
+}
+
+/// Returns the failures that concern no single record: the error that stopped the command, a transaction with an unknown
+/// outcome, and input that was not read.
+fn command_failures(
+    stop: Option<&CliError>,
+    deliveries: &Deliveries,
+    unread: &Unread,
+    args: &ProduceArgs,
+) -> Vec<Failure> {
+    let mut failures = Vec::new();
+    if let Some(error) = stop {
+        // Only scripts are told of an interrupt.
+        let is_omitted = error.kind == Kind::Interrupted && args.output.is_for_people();
+        if !is_omitted {
+            failures.push(Failure::of_command(error));
+        }
+    }
+    if args.txn.is_some() && !deliveries.unknown.is_empty() {
+        let message = format!("the transaction may have been committed: {}", deliveries.unknown);
+        failures.push(Failure::new("UNKNOWN_OUTCOME", "", message));
+    }
+    if !unread.origins.is_empty() {
+        failures.push(Failure::new("NOT_READ", "", format!("not read: {}", unread.origins)));
+    }
+    failures
 }
 
 /// Names the files of `--failed` that have records. Returns a failure if input is missing in them.

@@ -83,21 +83,14 @@ impl Sending {
 
         if !is_interrupted(&sent) {
             let will_abort = self.transaction.is_some() && (sent.is_err() || deliveries.must_abort());
-            let results = async {
-                if will_abort {
-                    // This fails only if the producer is closed, and then it has no records left.
-                    let _ = self.feed.producer.abandon().await;
-                }
-                // Records that were sent before a failure may still be written.
-                deliveries.wait_for_all().await;
-            };
             tokio::select! {
-                () = results => {}
+                () = self.wait_for_results(deliveries, will_abort) => {}
                 () = signals::interrupted() => {
                     // The interrupt replaces an earlier error as the result, so that error is printed here.
-                    if let Err(error) = std::mem::replace(&mut sent, Err(interruption())) {
-                        context.print_failures(&[Failure::of_command(&error)]);
+                    if let Err(error) = &sent {
+                        context.print_failures(&[Failure::of_command(error)]);
                     }
+                    sent = Err(interruption());
                 }
             }
         }
@@ -118,6 +111,16 @@ impl Sending {
                 sent.and(abort(transaction, context).await)
             }
         }
+    }
+
+    /// Waits for the result of each record. If the transaction will be aborted, abandons the unsent records first.
+    async fn wait_for_results(&mut self, deliveries: &mut Deliveries, will_abort: bool) {
+        if will_abort {
+            // This fails only if the producer is closed, and then it has no records left.
+            let _ = self.feed.producer.abandon().await;
+        }
+        // Records that were sent before a failure may still be written.
+        deliveries.wait_for_all().await;
     }
 
     async fn send_input(

@@ -15,29 +15,27 @@ use crate::output::rows::cause::CauseRow;
 pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     let mut metrics = Metrics::new("kr_pulse", pulse.cluster_id.clone());
     // Without a controller, or while a broker that has failed is not fenced yet, the ISRs look better than they are.
-    let has_no_controller = match state.quorum.as_ref().map(|seen| &seen.value) {
-        Some(Ok(quorum)) => quorum.leader.is_none(),
-        Some(Err(gap)) => matches!(gap, UnknownReason::Failed(_) | UnknownReason::Unreachable(_)),
-        None => true,
-    } || state.is_quorum_lost();
+    let has_no_controller = has_no_controller(state);
     let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || (broker.was_asked && !broker.silent));
     let sees_all_topics = state.diagnosis.hidden.topics.is_none() || state.excused().contains(Data::Topics);
-    let is_exact = sees_all_topics && all_answer && !has_no_controller;
-    let is_complete =
-        is_exact && state.groups.is_some() && pulse.unchecked.is_empty() && pulse.min_isr_unknown == 0;
-    metrics.require(is_complete);
+    let are_isrs_reliable = sees_all_topics && all_answer && !has_no_controller;
+    let is_all_checked = are_isrs_reliable
+        && state.groups.is_some()
+        && pulse.unchecked.is_empty()
+        && pulse.min_isr_unknown == 0;
+    metrics.require(is_all_checked);
 
     let transactions = &state.diagnosis.transactions;
     let rebalances = state.watched.groups.keys().filter_map(|id| state.stuck_rebalance(id)).count();
     let voters_may_fail = if has_no_controller { None } else { pulse.voters_may_fail };
     #[rustfmt::skip]
     let counts = [
-        ("alarms", "Current problems.", lower_bound(pulse.alarms.len(), is_complete)),
+        ("alarms", "Current problems.", lower_bound(pulse.alarms.len(), is_all_checked)),
         ("partitions", "Partitions of all topics.", lower_bound(pulse.partitions, sees_all_topics)),
-        ("under_replicated_partitions", "Partitions with replicas that are not in sync.", lower_bound(pulse.under_replicated, is_exact)),
-        ("under_min_isr_partitions", "Partitions that reject writes with acks=all.", lower_bound(pulse.under_min_isr, is_exact && pulse.min_isr_unknown == 0)),
-        ("offline_partitions", "Partitions without a leader.", lower_bound(pulse.offline, is_exact)),
-        ("not_preferred_partitions", "Partitions that are not led by their preferred leader.", lower_bound(pulse.not_preferred, is_exact)),
+        ("under_replicated_partitions", "Partitions with replicas that are not in sync.", lower_bound(pulse.under_replicated, are_isrs_reliable)),
+        ("under_min_isr_partitions", "Partitions that reject writes with acks=all.", lower_bound(pulse.under_min_isr, are_isrs_reliable && pulse.min_isr_unknown == 0)),
+        ("offline_partitions", "Partitions without a leader.", lower_bound(pulse.offline, are_isrs_reliable)),
+        ("not_preferred_partitions", "Partitions that are not led by their preferred leader.", lower_bound(pulse.not_preferred, are_isrs_reliable)),
         ("reassigning_partitions", "Partitions that are being reassigned.", pulse.moving),
         ("hanging_transactions", "Transactions that hang or may hang.", lower_bound(transactions.found.len(), sees_all_topics && transactions.gap.is_none())),
         ("stuck_rebalances", "Groups whose rebalance makes no progress.", lower_bound(rebalances, has_all_groups(state))),
@@ -52,11 +50,21 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     if !state.is_quorum_lost() {
         add_quorum(&mut metrics, pulse);
     }
-    add_brokers(&mut metrics, &pulse.brokers, sees_all_topics, is_exact);
+    add_brokers(&mut metrics, &pulse.brokers, sees_all_topics, are_isrs_reliable);
     add_nodes(&mut metrics, &state.node_facts());
     add_connectors(&mut metrics, state);
     add_ignored(&mut metrics, state);
     metrics
+}
+
+/// Returns true if the quorum is lost, has no leader, or has not answered.
+fn has_no_controller(state: &ClusterState) -> bool {
+    let lacks_leader = match state.quorum.as_ref().map(|seen| &seen.value) {
+        Some(Ok(quorum)) => quorum.leader.is_none(),
+        Some(Err(gap)) => matches!(gap, UnknownReason::Failed(_) | UnknownReason::Unreachable(_)),
+        None => true,
+    };
+    lacks_leader || state.is_quorum_lost()
 }
 
 fn has_all_groups(state: &ClusterState) -> bool {

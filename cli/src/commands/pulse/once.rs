@@ -44,26 +44,12 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
 
     // Tasks end when this set is dropped.
     let mut early_groups = JoinSet::new();
-    let prepare_client = async {
-        // This fails if the cluster is unavailable. The poller would retry forever.
-        let client = context.client().await?;
-        client.catch_up(&[]).await;
-        // The topics are requested only to fill the client's metadata cache.
-        let (described, _) = tokio::join!(requests::cluster(&client, &[]), client.visible_topics());
-        // The groups take the most round trips. Their search starts now, and counts if all brokers turn out to answer.
-        if let Ok(described) = &described {
-            let (client, brokers) = (client.clone(), described.brokers.clone());
-            early_groups
-                .spawn(async move { diagnosis::all_groups(&client, &brokers, &BTreeSet::new()).await });
-        }
-        // The client caches this check of the user's rights, which `search` needs later.
-        diagnosis::hidden(&client).await;
-        Ok::<_, CliError>((client, described.ok().map(|described| in_service(&described.brokers))))
-    };
-    let polled = async { Ok(poll_until_complete(options, time_limit, expectations).await) };
-    let ((client, unfenced_brokers), cluster) = tokio::try_join!(biased; prepare_client, polled)?;
+    let preparing = prepare_client(context, &mut early_groups);
+    // Only an error of the second client ends the wait early, so the poller's result is wrapped.
+    let polling = async { Ok(poll_until_complete(options, time_limit, expectations).await) };
+    let ((client, unfenced_brokers), polled) = tokio::try_join!(biased; preparing, polling)?;
+    let mut cluster = polled?;
 
-    let mut cluster = cluster?;
     let agrees_with_poller = unfenced_brokers == Some(in_service(cluster.brokers()));
     if !agrees_with_poller {
         // The search for groups may have asked the wrong brokers, so `search` repeats it.
@@ -80,6 +66,31 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
         cluster.observe_unrecorded(cluster.now, seen);
     }
     Ok(cluster)
+}
+
+/// Connects the second client, fills its caches, and starts the search for groups in `early_groups`.
+///
+/// Returns the client, and the unfenced brokers if their request has succeeded.
+async fn prepare_client(
+    context: &mut Context,
+    early_groups: &mut JoinSet<[Observation; 3]>,
+) -> Result<(Client, Option<Vec<NodeId>>), CliError> {
+    // This fails if the cluster is unavailable. The poller would retry forever.
+    let client = context.client().await?;
+    client.catch_up(&[]).await;
+    // The topics are requested only to fill the client's metadata cache.
+    let (described, _) = tokio::join!(requests::cluster(&client, &[]), client.visible_topics());
+
+    // The groups take the most round trips. Their search starts now, and counts if all brokers turn out to answer.
+    if let Ok(described) = &described {
+        let client = client.clone();
+        let brokers = described.brokers.clone();
+        early_groups.spawn(async move { diagnosis::all_groups(&client, &brokers, &BTreeSet::new()).await });
+    }
+
+    // The client caches this check of the user's rights, which `search` needs later.
+    diagnosis::hidden(&client).await;
+    Ok((client, described.ok().map(|described| in_service(&described.brokers))))
 }
 
 /// Reads the minimums that the polls have not reached yet, if even a full ISR can be too small.
@@ -162,64 +173,97 @@ async fn poll_until_complete(
     let second_try = options.client.lengthened(SECOND_TRY);
     let poller = tokio::spawn(poller::run(options, command_receiver, sender));
 
-    let mut cluster = ClusterState::default();
-    cluster.unrecorded.expectations = expectations;
-    let mut has_metadata_log = false;
-    let mut last_failure = None;
-    let mut quorum_failure = None;
+    let mut progress = PollProgress::default();
+    progress.cluster.unrecorded.expectations = expectations;
     let deadline = Instant::now() + time_limit;
-    // An earlier deadline, set after a failure or once only optional data is missing.
-    let mut grace_end: Option<Instant> = None;
-    while !(is_complete(&cluster) && has_metadata_log && cluster.counts.unknown_min == 0) {
-        // With ZooKeeper, other polls fail first if the silent broker is the controller. Only its own poll names it.
-        let awaits_broker = cluster.profile().store == MetadataStore::ZooKeeper && !has_pulses(&cluster);
-        let until = match grace_end {
-            Some(grace_end) if !awaits_broker => grace_end.min(deadline),
-            _ => deadline,
-        };
-        match tokio::time::timeout_at(until, messages.recv()).await {
-            Ok(Some(ClusterUpdate::Observed(seen))) => {
-                has_metadata_log |=
-                    matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
-                cluster.observe(seen);
-                cluster.settle();
-            }
-            Ok(Some(ClusterUpdate::Events(events))) => cluster.apply_events(events),
-            Ok(Some(ClusterUpdate::Failed(failed))) => {
-                let error = failed.error.to_string();
-                if failed.purpose == Purpose::Quorum {
-                    quorum_failure = Some(error.clone());
-                }
-                last_failure = Some(error);
-                grace_end.get_or_insert(Instant::now() + second_try);
-            }
-            Ok(Some(_)) => {}
-            Ok(None) | Err(_) => break,
-        }
-
-        if is_complete(&cluster) {
-            let latest_end = Instant::now() + GRACE;
-            grace_end = Some(grace_end.map_or(latest_end, |end| end.min(latest_end)));
-        }
+    while !progress.has_all_data() {
+        let received = tokio::time::timeout_at(progress.wait_until(deadline), messages.recv()).await;
+        let Ok(Some(update)) = received else { break };
+        progress.apply(update, second_try);
     }
     poller.abort();
-    // Set the current time, on which alarms depend.
-    cluster.tick(system_time());
+    progress.finish(time_limit)
+}
 
-    // If the controller or a broker does not respond, show the other data.
-    if has_metadata(&cluster) {
+/// Results that the poller has sent so far.
+#[derive(Default)]
+struct PollProgress {
+    cluster: ClusterState,
+    has_metadata_log: bool,
+    last_failure: Option<String>,
+    quorum_failure: Option<String>,
+    /// An earlier deadline, set after a failure or once only optional data is missing.
+    grace_end: Option<Instant>,
+}
+
+impl PollProgress {
+    /// Returns true if even the optional data has arrived: the metadata log, and the minimum ISR of each topic.
+    fn has_all_data(&self) -> bool {
+        has_required_data(&self.cluster) && self.has_metadata_log && self.cluster.counts.unknown_min == 0
+    }
+
+    /// Returns the end of the wait for the next update.
+    fn wait_until(&self, deadline: Instant) -> Instant {
+        // With ZooKeeper, other polls fail first if the silent broker is the controller. Only its own poll names it.
+        let awaits_broker =
+            self.cluster.profile().store == MetadataStore::ZooKeeper && !has_pulses(&self.cluster);
+        match self.grace_end {
+            Some(grace_end) if !awaits_broker => grace_end.min(deadline),
+            _ => deadline,
+        }
+    }
+
+    /// Applies an update. `second_try` is the time that the poller gets after its first failure.
+    fn apply(&mut self, update: ClusterUpdate, second_try: Duration) {
+        match update {
+            ClusterUpdate::Observed(seen) => {
+                self.has_metadata_log |=
+                    matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
+                self.cluster.observe(seen);
+                self.cluster.settle();
+            }
+            ClusterUpdate::Events(events) => self.cluster.apply_events(events),
+            ClusterUpdate::Failed(failed) => {
+                let error = failed.error.to_string();
+                if failed.purpose == Purpose::Quorum {
+                    self.quorum_failure = Some(error.clone());
+                }
+                self.last_failure = Some(error);
+                self.grace_end.get_or_insert(Instant::now() + second_try);
+            }
+            _ => {}
+        }
+
+        if has_required_data(&self.cluster) {
+            let latest_end = Instant::now() + GRACE;
+            self.grace_end = Some(self.grace_end.map_or(latest_end, |end| end.min(latest_end)));
+        }
+    }
+
+    /// Returns the state if at least the metadata has arrived, even if the controller or a broker does not respond.
+    fn finish(self, time_limit: Duration) -> Result<ClusterState, CliError> {
+        let Self { mut cluster, last_failure, quorum_failure, .. } = self;
+        // Set the current time, on which alarms depend.
+        cluster.tick(system_time());
+        if !has_metadata(&cluster) {
+            let why =
+                last_failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
+            return Err(CliError::new(
+                Kind::Unreachable,
+                format!("cannot read the state of the cluster: {why}"),
+            ));
+        }
+
         if cluster.quorum.is_none() {
             let why = quorum_failure.unwrap_or_else(|| "no answer; see `kr doctor`".to_owned());
             let gap = UnknownReason::Failed(why.into());
             cluster.quorum = Some(ObservedValue::new(Err(gap), cluster.now, Source::Quorum));
         }
-        return Ok(cluster);
+        Ok(cluster)
     }
-    let why = last_failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
-    Err(CliError::new(Kind::Unreachable, format!("cannot read the state of the cluster: {why}")))
 }
 
-fn is_complete(cluster: &ClusterState) -> bool {
+fn has_required_data(cluster: &ClusterState) -> bool {
     has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses(cluster)
 }
 

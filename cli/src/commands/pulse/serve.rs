@@ -63,7 +63,7 @@ pub(super) async fn run(
 
     let exporter = Arc::new(Exporter::default());
     exporter.state().unrecorded.expectations = Arc::clone(&context.config.expectations);
-    let (sender, mut updates) = mpsc::channel(256);
+    let (sender, updates) = mpsc::channel(256);
     let (commands, received) = mpsc::unbounded_channel();
     // Sending cannot fail, because the receiver exists.
     let _ = commands.send(PollerCommand::Focus(DisplayedContent {
@@ -72,30 +72,34 @@ pub(super) async fn run(
         ..DisplayedContent::default()
     }));
 
-    // A message is printed only when the cluster stops or starts answering.
-    let apply = async {
-        let mut is_lost = false;
-        while let Some(update) = updates.recv().await {
-            let failure = exporter.apply(update);
-            let was_lost = is_lost;
-            is_lost = failure.is_some();
-            if was_lost == is_lost {
-                continue;
-            }
+    let apply = apply_updates(updates, &exporter, context);
+    tokio::select! {
+        Err(error) = http::serve(Arc::clone(&exporter), socket) => Err(failed(error)),
+        _ = async { tokio::join!(poller::run(options, received, sender), apply) } => Err(CliError::failed("the poller has ended")),
+    }
+}
 
-            context
-                .warn(&failure.map_or("the cluster answers".to_owned(), |error| format!("warning: {error}")));
-            if is_lost {
+/// Applies the updates of the poller until it ends. Prints a message only when the cluster stops or starts answering.
+async fn apply_updates(
+    mut updates: mpsc::Receiver<ClusterUpdate>,
+    exporter: &Exporter,
+    context: &mut Context,
+) {
+    let mut was_lost = false;
+    while let Some(update) = updates.recv().await {
+        let failure = exporter.apply(update);
+        match &failure {
+            Some(error) if !was_lost => {
+                context.warn(&format!("warning: {error}"));
                 let advice = Arc::clone(&exporter.state().unrecorded.advice);
                 for hint in &advice.hints {
                     context.warn(&format!("hint: {hint}"));
                 }
             }
+            None if was_lost => context.warn("the cluster answers"),
+            _ => {}
         }
-    };
-    tokio::select! {
-        Err(error) = http::serve(Arc::clone(&exporter), socket) => Err(failed(error)),
-        _ = async { tokio::join!(poller::run(options, received, sender), apply) } => Err(CliError::failed("the poller has ended")),
+        was_lost = failure.is_some();
     }
 }
 

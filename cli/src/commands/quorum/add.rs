@@ -107,14 +107,15 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     context.show(&report)
 }
 
-/// Returns the metadata directory with which an observer replicates the log. `given` is the value of `--directory-id`.
+/// Returns the metadata directory with which an observer replicates the log. `requested` is the value of `--directory-id`.
 ///
 /// After its disk was replaced, the quorum lists a controller twice for some minutes. Kafka would accept the lost
-/// directory as a voter, which then counts for the majority and never votes.
+/// directory as a voter, which then counts for the majority and never votes. So the directory of a silent observer
+/// is never returned.
 fn directory_of(
     quorum: &QuorumStatus,
     id: NodeId,
-    given: Option<DirectoryId>,
+    requested: Option<DirectoryId>,
 ) -> Result<DirectoryId, CliError> {
     let observers = || quorum.observers.iter().filter(|observer| observer.id == id);
     if quorum.voters.iter().any(|voter| voter.id == id) {
@@ -125,29 +126,24 @@ fn directory_of(
         return Err(if observers().next().is_some() { error.hint(hint) } else { error });
     }
 
-    let selected = observers().filter(|observer| given.is_none() || observer.directory == given);
+    let selected = observers().filter(|observer| requested.is_none() || observer.directory == requested);
     let (fetching, silent): (Vec<&QuorumReplica>, Vec<_>) =
         selected.partition(|observer| ReplicaProgress::of(quorum, observer).state() != ReplicaState::Silent);
-    let directories = |observers: &[&QuorumReplica]| {
-        let ids: Vec<String> =
-            observers.iter().filter_map(|observer| Some(observer.directory?.to_string())).collect();
-        ids.join(", ")
-    };
 
     match fetching.as_slice() {
         [observer] => observer.directory.ok_or_else(|| {
             CliError::failed(format!("the cluster does not report the metadata directory of node {id}"))
         }),
         [] => {
-            let message = match (silent.is_empty(), given) {
-                (false, _) => format!(
+            let message = if !silent.is_empty() {
+                format!(
                     "node {id} has stopped fetching the metadata log into directory {}",
                     directories(&silent)
-                ),
-                (true, Some(given)) => {
-                    format!("node {id} does not replicate the metadata log into directory {given}")
-                }
-                (true, None) => format!("node {id} does not replicate the metadata log"),
+                )
+            } else if let Some(requested) = requested {
+                format!("node {id} does not replicate the metadata log into directory {requested}")
+            } else {
+                format!("node {id} does not replicate the metadata log")
             };
             Err(CliError::failed(message)
                 .hint("start it as a controller first; `kr quorum status` lists the observers"))
@@ -161,6 +157,13 @@ fn directory_of(
         )
         .hint("make sure that only one controller has this id, or choose with --directory-id")),
     }
+}
+
+/// Lists the known directories of observers for a message.
+fn directories(observers: &[&QuorumReplica]) -> String {
+    let ids: Vec<String> =
+        observers.iter().filter_map(|observer| Some(observer.directory?.to_string())).collect();
+    ids.join(", ")
 }
 
 /// Returns the address of the new voter on the listener that the other voters use.

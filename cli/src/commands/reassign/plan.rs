@@ -205,29 +205,14 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     check_options(command)?;
     let client = context.client_to_change().await?;
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
-    plan_cluster::refuse_hidden(&client, &plan_cluster, options.topics.iter().map(String::as_str)).await?;
-    check_topics(options, &plan_cluster)?;
-    if let PlanCommand::Drain { brokers, .. } = command
-        && options.topics.is_empty()
-    {
-        // A broker can only be emptied if this user sees all replicas on it.
-        plan_cluster::require_all_replicas(&client, &plan_cluster, &BrokerSet::ids(brokers)).await?;
-    }
+    check_selection(&client, command, &plan_cluster).await?;
 
     let mut moves = command.moves(&plan_cluster).map_err(|error| {
         CliError::failed("cannot create the plan")
             .caused_by(error)
             .hint("list the brokers with `kr broker list`")
     })?;
-    let is_selected =
-        |topic: &str| options.topics.is_empty() || options.topics.iter().any(|name| name == topic);
-    let moving = plan_cluster.reassignments.under_way.keys().filter(|name| is_selected(&name.topic)).count();
-    if moving > 0 {
-        let partitions = counted(moving, "partition");
-        context.warn(&format!(
-            "warning: {partitions} being reassigned: the plan starts from the target replicas"
-        ));
-    }
+    warn_of_running_moves(options, &plan_cluster, context);
 
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
@@ -264,6 +249,37 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
         }
     }
     Ok(exit)
+}
+
+/// Fails if a selected topic cannot be used, or if this user does not see enough of the cluster for the plan.
+async fn check_selection(
+    client: &Client,
+    command: &PlanCommand,
+    plan_cluster: &PlanCluster,
+) -> Result<(), CliError> {
+    let options = command.options();
+    plan_cluster::refuse_hidden(client, plan_cluster, options.topics.iter().map(String::as_str)).await?;
+    check_topics(options, plan_cluster)?;
+    if let PlanCommand::Drain { brokers, .. } = command
+        && options.topics.is_empty()
+    {
+        // A broker can only be emptied if this user sees all replicas on it.
+        plan_cluster::require_all_replicas(client, plan_cluster, &BrokerSet::ids(brokers)).await?;
+    }
+    Ok(())
+}
+
+/// Warns if partitions of the selected topics are being reassigned.
+fn warn_of_running_moves(options: &PlanOptions, plan_cluster: &PlanCluster, context: &mut Context) {
+    let is_selected =
+        |topic: &str| options.topics.is_empty() || options.topics.iter().any(|name| name == topic);
+    let moving = plan_cluster.reassignments.under_way.keys().filter(|name| is_selected(&name.topic)).count();
+    if moving > 0 {
+        let partitions = counted(moving, "partition");
+        context.warn(&format!(
+            "warning: {partitions} being reassigned: the plan starts from the target replicas"
+        ));
+    }
 }
 
 fn check_options(command: &PlanCommand) -> Result<(), CliError> {

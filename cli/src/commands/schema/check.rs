@@ -179,26 +179,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let result = match earlier {
         [SchemaName::Subject(subject, Version::Latest)] => {
-            let registry = context.required_registry()?;
-            let has_local_imports = matches!(new.origin, Origin::File { has_local_imports: true });
-            // The registry cannot check a schema whose imports are not registered, so it does not get that source.
-            let source = (!has_local_imports).then_some(&new.source);
-            let check = registry.check(subject, (&schema, source), args.level).await?;
-            let is_unknown_subject = check.versions.is_empty();
-            if is_unknown_subject && Path::new(subject).is_file() {
-                let error =
-                    CliError::usage(format!("there is no subject \"{subject}\", but a file with that name"));
-                return Err(error.hint(format!("to compare with the file, write ./{subject}")));
-            }
-            if is_unknown_subject {
-                let suggestion =
-                    similar_subject(&registry, subject).await.map(|similar| format!("; {similar}"));
-                context.warn(&format!(
-                    "warning: there is no subject \"{subject}\"{}",
-                    suggestion.unwrap_or_default()
-                ));
-            }
-            CheckResult::of_subject(&new.label, subject, check)
+            check_against_subject(subject, &new, &schema, args, context).await?
         }
         _ => check_against(earlier, (&new.label, &schema), args, context).await?,
     };
@@ -206,6 +187,34 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     let exit = if result.compatible { Exit::DONE } else { Exit::CONDITION };
     context.show(&Report::of(vec![result]))?;
     Ok(exit)
+}
+
+/// Compares a schema with the versions of a subject. `schema` is the parsed form of `new`.
+async fn check_against_subject(
+    subject: &str,
+    new: &LoadedSchema,
+    schema: &Schema,
+    args: &CheckArgs,
+    context: &mut Context,
+) -> Result<CheckResult, CliError> {
+    let registry = context.required_registry()?;
+    // The registry cannot check a schema whose imports are not registered, so it does not get that source.
+    let has_local_imports = matches!(new.origin, Origin::File { has_local_imports: true });
+    let source = if has_local_imports { None } else { Some(&new.source) };
+    let check = registry.check(subject, (schema, source), args.level).await?;
+
+    let is_unknown_subject = check.versions.is_empty();
+    if is_unknown_subject {
+        if Path::new(subject).is_file() {
+            let error =
+                CliError::usage(format!("there is no subject \"{subject}\", but a file with that name"));
+            return Err(error.hint(format!("to compare with the file, write ./{subject}")));
+        }
+        let suggestion = similar_subject(&registry, subject).await.map(|similar| format!("; {similar}"));
+        context
+            .warn(&format!("warning: there is no subject \"{subject}\"{}", suggestion.unwrap_or_default()));
+    }
+    Ok(CheckResult::of_subject(&new.label, subject, check))
 }
 
 /// Compares a schema with each of those that the user has named, even if the level is not transitive.

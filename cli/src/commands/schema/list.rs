@@ -107,36 +107,58 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let mut report = Report::default();
     if !args.versions && subjects.len() > PARALLEL_SUBJECTS {
-        // One request returns the latest versions of many subjects. Those that it lacks are requested one by one below.
-        let listed = registry.latest_versions().await.unwrap_or_default();
-        let mut latest: BTreeMap<_, _> =
-            listed.into_iter().map(|version| (version.subject.clone(), version)).collect();
-        subjects.retain(|subject| {
-            let Some(found) = latest.remove(subject) else { return true };
-            report.items.push(SchemaRow::of(found, false));
-            false
-        });
+        subjects = add_latest_in_bulk(&registry, subjects, &mut report.items).await;
     }
+    add_each_subject(&registry, subjects, args.versions, deleted, &mut report).await?;
 
-    // At most `PARALLEL_SUBJECTS` requests run at a time.
+    report.items.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
+    report.failures.sort_by(|a, b| a.target.cmp(&b.target));
+    context.show(&report)
+}
+
+/// Adds the latest versions of many subjects to `rows` with one request. Returns the subjects that the response lacks.
+async fn add_latest_in_bulk(
+    registry: &Registry,
+    subjects: Vec<String>,
+    rows: &mut Vec<SchemaRow>,
+) -> Vec<String> {
+    let listed = registry.latest_versions().await.unwrap_or_default();
+    let mut latest: BTreeMap<_, _> =
+        listed.into_iter().map(|version| (version.subject.clone(), version)).collect();
+
+    let mut missing = Vec::new();
+    for subject in subjects {
+        match latest.remove(&subject) {
+            Some(version) => rows.push(SchemaRow::of(version, false)),
+            None => missing.push(subject),
+        }
+    }
+    missing
+}
+
+/// Requests each subject separately, at most [`PARALLEL_SUBJECTS`] at a time, and adds the results to the report.
+async fn add_each_subject(
+    registry: &Registry,
+    subjects: Vec<String>,
+    wants_all_versions: bool,
+    deleted: Deleted,
+    report: &mut Report<SchemaRow>,
+) -> Result<(), CliError> {
     let mut subjects = subjects.into_iter();
     let mut running = JoinSet::new();
     loop {
         for subject in subjects.by_ref().take(PARALLEL_SUBJECTS - running.len()) {
             let registry = registry.clone();
-            let wants_all = args.versions;
-            running.spawn(async move { (rows_of(&registry, &subject, wants_all, deleted).await, subject) });
+            running.spawn(async move {
+                (rows_of(&registry, &subject, wants_all_versions, deleted).await, subject)
+            });
         }
-        let Some(finished) = running.join_next().await else { break };
+        let Some(finished) = running.join_next().await else { return Ok(()) };
         match finished.map_err(|error| CliError::internal("a request has failed").caused_by(error))? {
             (Ok(rows), _) => report.items.extend(rows),
             (Err(error), subject) => report.failures.push(failure(&subject, error)?),
         }
     }
-
-    report.items.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
-    report.failures.sort_by(|a, b| a.target.cmp(&b.target));
-    context.show(&report)
 }
 
 /// Returns all versions of a subject, or the latest one. That is a deleted one only if all are.

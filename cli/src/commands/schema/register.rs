@@ -86,9 +86,10 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
     }
 
     let registry = context.required_registry()?;
-    let (local, given) = args.files.for_subject(&args.subject).for_upload().load(&args.file, context).await?;
+    let (local, references) =
+        args.files.for_subject(&args.subject).for_upload().load(&args.file, context).await?;
     let mut registration =
-        Registration::plan(&registry, &args.subject, (&local, &given), args.normalize).await?;
+        Registration::plan(&registry, &args.subject, (&local, &references), args.normalize).await?;
     let rows: Vec<SchemaRegisterRow> = registration.parts().iter().map(SchemaRegisterRow::of).collect();
 
     let new_indexes: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_new).collect();

@@ -209,35 +209,14 @@ async fn predict(
 }
 
 /// Returns the selected tokens, and adds unknown ids to `failures`.
-///
-/// A secret is looked up only in a dry run, because a real run sends it unchecked.
 async fn find_tokens(
     tokens: &TokenArgs,
     is_dry_run: bool,
     context: &mut Context,
     failures: &mut Vec<Failure>,
 ) -> Result<Vec<SelectedToken>, CliError> {
-    let missing = |what: String| Error::broker(what, ErrorCode::DELEGATION_TOKEN_NOT_FOUND, None);
-    let times = |token: &DelegationToken| Some((token.expires_ms, token.max_ms));
-
     if tokens.hmac_stdin {
-        let text = context.io.read_text()?;
-        let hmac: Bytes = STANDARD
-            .decode(text.trim())
-            .map_err(|_| CliError::usage("the secret is not valid base64"))?
-            .into();
-
-        let mut times_ms = None;
-        if is_dry_run {
-            let known = context.client().await?.list_tokens(None).await?;
-            let token = known.iter().find(|token| token.hmac == hmac);
-            if token.is_none() {
-                // The client records whether tokens may be hidden from this user, for a warning.
-                context.client().await?.hidden(Listing::Tokens).await;
-            }
-            times_ms = times(token.ok_or_else(|| missing("find the token with this secret".to_owned()))?);
-        }
-        return Ok(vec![SelectedToken { id: None, hmac, times_ms }]);
+        return Ok(vec![token_of_stdin(is_dry_run, context).await?]);
     }
 
     let known = context.client().await?.list_tokens(None).await?;
@@ -248,17 +227,45 @@ async fn find_tokens(
             Some(token) => found.push(SelectedToken {
                 id: Some(id.clone()),
                 hmac: token.hmac.clone(),
-                times_ms: times(token),
+                times_ms: Some((token.expires_ms, token.max_ms)),
             }),
-            None => failures.push(Failure::of(id.as_str(), &missing(format!("find token \"{id}\"")))),
+            None => failures.push(Failure::of(id.as_str(), &not_found(format!("find token \"{id}\"")))),
         }
     }
 
     if found.len() < tokens.ids.len() {
-        // The client records whether tokens may be hidden from this user, for a warning.
-        context.client().await?.hidden(Listing::Tokens).await;
+        check_for_hidden_tokens(context).await?;
     }
     Ok(found)
+}
+
+/// Returns the token whose secret is on standard input.
+///
+/// It is looked up only in a dry run, because a real run sends the secret unchecked.
+async fn token_of_stdin(is_dry_run: bool, context: &mut Context) -> Result<SelectedToken, CliError> {
+    let text = context.io.read_text()?;
+    let hmac: Bytes =
+        STANDARD.decode(text.trim()).map_err(|_| CliError::usage("the secret is not valid base64"))?.into();
+    if !is_dry_run {
+        return Ok(SelectedToken { id: None, hmac, times_ms: None });
+    }
+
+    let known = context.client().await?.list_tokens(None).await?;
+    let Some(token) = known.iter().find(|token| token.hmac == hmac) else {
+        check_for_hidden_tokens(context).await?;
+        return Err(not_found("find the token with this secret".to_owned()).into());
+    };
+    Ok(SelectedToken { id: None, hmac, times_ms: Some((token.expires_ms, token.max_ms)) })
+}
+
+/// Lets the client record whether tokens may be hidden from this user, for a warning.
+async fn check_for_hidden_tokens(context: &mut Context) -> Result<(), CliError> {
+    context.client().await?.hidden(Listing::Tokens).await;
+    Ok(())
+}
+
+fn not_found(action: String) -> Error {
+    Error::broker(action, ErrorCode::DELEGATION_TOKEN_NOT_FOUND, None)
 }
 
 #[cfg(test)]

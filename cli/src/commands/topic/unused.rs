@@ -16,7 +16,7 @@ const NAMED_MAX: usize = 5;
 
 /// Keeps the topics that have no sign of use within a period, and prints why quiet ones were left out.
 ///
-/// Returns the reasons why others may be missing.
+/// Returns a failure for each reason why unused topics may be missing from the result.
 pub(super) async fn select(
     client: &Client,
     topics: &mut Vec<&Topic>,
@@ -64,6 +64,7 @@ pub(super) async fn select(
     }
 
     topics.retain(|topic| verdicts.get(&topic.name) == Some(&Verdict::Unused));
+    // A group whose offsets are unknown may read any topic, so none of them is certainly unused.
     if !topics.is_empty() && !activities.unknown_groups.is_empty() {
         context.warn(&format!(
             "warning: {} not listed, because unknown groups may read them",

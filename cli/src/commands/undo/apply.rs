@@ -92,43 +92,61 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
 ///
 /// Without `--anyway`, it refuses if these values have changed since.
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let entry = find_change_to_undo(&args.id, context)?;
+    let undo = undo_data_of(&entry)?;
+    match &undo {
+        UndoData::Registry { urls, changes } => {
+            let selected = select_registry(&entry, urls, context)?;
+            apply_to_registry(args, &entry, (&selected, changes), context).await
+        }
+        UndoData::Connectors { urls, changes } => {
+            let connect = select_workers(&entry, urls, context)?;
+            apply_to_connectors(args, &entry, (&connect, changes), context).await
+        }
+        _ => apply_to_cluster(args, &entry, &undo, context).await,
+    }
+}
+
+/// Finds a change in the journal. Warns if `last` selects an earlier change because the newest one has failed.
+fn find_change_to_undo(id: &str, context: &mut Context) -> Result<JournalEntry, CliError> {
     let journal = entries(context)?;
-    let last_failed = if args.id == "last" {
-        journal.last().filter(|last| last.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed))
-    } else {
-        None
+    let has_failed =
+        |entry: &JournalEntry| entry.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed);
+    let skipped_action = match journal.last() {
+        Some(newest) if id == "last" && has_failed(newest) => Some(newest.begun.action.clone()),
+        _ => None,
     };
-    let failed_action = last_failed.map(|last| last.begun.action.clone());
-    let entry = find_change(&args.id, journal)?;
-    if let Some(action) = failed_action {
+
+    let entry = find_change(id, journal)?;
+    if let Some(action) = skipped_action {
         context.warn(&format!(
             "warning: the last change has failed ({action}), so this undoes an earlier one ({})",
             entry.begun.action
         ));
     }
+    Ok(entry)
+}
 
-    let undo = undo_data_of(&entry)?;
-    if let UndoData::Registry { urls, changes } = &undo {
-        let selected = select_registry(&entry, urls, context)?;
-        return apply_to_registry(args, &entry, (&selected, changes), context).await;
-    }
-    if let UndoData::Connectors { urls, changes } = &undo {
-        let connect = select_workers(&entry, urls, context)?;
-        return apply_to_connectors(args, &entry, (&connect, changes), context).await;
-    }
-
-    check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
+/// Undoes a change of the Kafka cluster itself, and prints the restored values.
+async fn apply_to_cluster(
+    args: &ApplyArgs,
+    entry: &JournalEntry,
+    undo: &UndoData,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    check_cluster(entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
-    let parts = parts::read(&client, &undo).await?;
+    let parts = parts::read(&client, undo).await?;
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
     if !args.anyway {
-        check_unchanged(&entry, &report.items)?;
+        check_unchanged(entry, &report.items)?;
     }
 
-    let Leftovers { permanent, replaced_topics } = leftovers::read(&client, &entry, &undo, context).await?;
+    let Leftovers { permanent: irreversible, replaced_topics } =
+        leftovers::read(&client, entry, undo, context).await?;
     let intent =
-        Intent { is_unsafe: args.anyway, ..intent::of_parts(&client, &entry, &parts, context).await? };
+        Intent { is_unsafe: args.anyway, ..intent::of_parts(&client, entry, &parts, context).await? };
     let copies_replicas = intent.changes.iter().any(|change| match change {
         Change::MoveReplicas(step) => step.moves.iter().any(|one| one.adding().next().is_some()),
         _ => false,
@@ -138,17 +156,17 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
         // The partition already has the wanted leader, which is no failure.
         sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
         report.items = parts::restored(&parts, sent);
-        // The change stays open, so that a later undo can restore these topics.
+        // These failures keep the change open, so that a later undo can restore these topics.
         report.failures.extend(replaced_topics.iter().cloned());
     })
     .await?;
 
     if args.change.dry_run {
-        parts::reject_active_groups(&client, &undo, &mut report).await;
+        parts::reject_active_groups(&client, undo, &mut report).await;
     } else if copies_replicas && !report.items.is_empty() {
         context.note("replicas are being copied; follow the progress with `kr reassign status`");
     }
-    report.failures.extend(permanent);
+    report.failures.extend(irreversible);
     print(report, context)
 }
 

@@ -110,31 +110,34 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
     loop {
         context.start_poll();
         if needs_brokers && client.is_none() {
-            match context.client().await {
-                Ok(connected) => client = Some(connected),
-                // An invalid configuration will not become valid.
-                Err(error) if !matches!(error.kind, Kind::Unreachable) => return Err(error),
-                Err(_) => {}
-            }
+            client = connect_if_reachable(context).await?;
         }
         let rows = check_conditions(args, client.as_ref(), connect.as_ref(), began).await?;
-        let is_done = rows.iter().all(|row| row.holds);
-        let is_last_check = began.elapsed() + args.interval > time_limit;
-        if is_done || is_last_check {
-            let exit = context.show(&Report::of(rows))?;
-            if is_done {
-                return Ok(exit);
-            }
-            return Err(CliError::new(
-                Kind::Condition,
-                format!("condition not reached within {time_limit:?}"),
-            )
-            .hint("wait longer with --timeout 5m"));
+        if rows.iter().all(|row| row.holds) {
+            return context.show(&Report::of(rows));
         }
+
+        let is_last_check = began.elapsed() + args.interval > time_limit;
+        if is_last_check {
+            context.show(&Report::of(rows))?;
+            let message = format!("condition not reached within {time_limit:?}");
+            return Err(CliError::new(Kind::Condition, message).hint("wait longer with --timeout 5m"));
+        }
+
         if let Some(row) = rows.iter().find(|row| !row.holds) {
             context.note(&format!("{}: {}", row.condition, row.seen));
         }
         tokio::time::sleep(args.interval).await;
+    }
+}
+
+/// Connects, or returns `None` while the cluster is unreachable. Waiting does not cure other errors, such as an invalid
+/// configuration.
+async fn connect_if_reachable(context: &mut Context) -> Result<Option<Client>, CliError> {
+    match context.client().await {
+        Ok(client) => Ok(Some(client)),
+        Err(error) if error.kind == Kind::Unreachable => Ok(None),
+        Err(error) => Err(error),
     }
 }
 

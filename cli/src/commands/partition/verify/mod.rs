@@ -16,7 +16,7 @@ use kr_text::size::human_bytes;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 
-use super::selection::PartitionSelection;
+use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
 use compare::{BatchDifferenceRow, BatchRow, ComparisonResult, compare, summarize_batches};
@@ -123,47 +123,40 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     let UnconfirmedState { brokers: silent, wrong_brokers, .. } =
         unconfirmed::find_unconfirmed_state(&client).await;
     warn_of(&wrong_brokers, context);
-    let live = &client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>() - &silent;
+    let brokers: BTreeSet<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
+    let live = &brokers - &silent;
 
-    let topics: BTreeMap<&str, &Topic> =
-        named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
-    let partition = |topic_partition: &TopicPartition| {
-        topics.get(&*topic_partition.topic)?.partition(topic_partition.partition)
-    };
-    let live_leader = |topic_partition: &TopicPartition| {
-        partition(topic_partition)?.leader.filter(|leader| live.contains(leader))
-    };
-    let led: Vec<TopicPartition> = named
-        .partitions
-        .iter()
-        .filter(|topic_partition| live_leader(topic_partition).is_some())
-        .cloned()
-        .collect();
-    let ends = Ends::of(&client, &led).await;
+    let leaders = live_leaders(&named, &live);
+    let with_live_leader: Vec<TopicPartition> = leaders.keys().cloned().collect();
+    let ends = Ends::of(&client, &with_live_leader).await;
     let policies = cleanup_policies(&client, &named.topics).await;
 
     // The sizes serve only the progress bar, which is not worth the wait for a silent broker.
-    let sized: Vec<&Topic> = if silent.is_empty() { topics.values().copied().collect() } else { Vec::new() };
-    let (bytes, _) = ReplicaBytes::of(&client, &sized).await;
-    let total_bytes = led
-        .iter()
-        .filter_map(|topic_partition| bytes.get(live_leader(topic_partition)?, topic_partition))
-        .sum();
+    let topics_to_measure: Vec<&Topic> =
+        if silent.is_empty() { named.topics.iter().collect() } else { Vec::new() };
+    let (sizes, _) = ReplicaBytes::of(&client, &topics_to_measure).await;
+    let total_bytes =
+        leaders.iter().filter_map(|(topic_partition, leader)| sizes.get(*leader, topic_partition)).sum();
     let mut progress = context.start_progress(total_bytes, "comparing replicas");
 
     let mut done_bytes = 0;
     for topic_partition in &named.partitions {
-        let found = partition(topic_partition);
-        let Some(job) = found.and_then(|found| job(topic_partition, found, &live, &ends, args.last)) else {
-            report.failures.push(not_compared(topic_partition, found.and_then(|found| found.leader)));
+        let partition = named.partition(topic_partition);
+        let planned = partition
+            .and_then(|partition| plan_comparison(topic_partition, partition, &live, &ends, args.last));
+        let Some(comparison) = planned else {
+            report
+                .failures
+                .push(not_compared(topic_partition, partition.and_then(|partition| partition.leader)));
             continue;
         };
 
         let policy = policies.get(&*topic_partition.topic);
         let is_compacted = policy.is_some_and(|policy| policy.contains("compact"));
-        let mut row = job.row(is_compacted);
-        let outcome =
-            job.compare(&client, &mut row, |bytes| progress.set(done_bytes + bytes, &mut context.io)).await;
+        let mut row = comparison.row(is_compacted);
+        let outcome = comparison
+            .compare(&client, &mut row, |bytes| progress.set(done_bytes + bytes, &mut context.io))
+            .await;
         done_bytes += row.bytes;
         match outcome {
             Ok(()) => report.items.push(row),
@@ -172,14 +165,39 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     progress.finish();
 
-    let is_different = |row: &&PartitionVerifyRow| !row.same && !row.compacted;
-    let differs = report.failures.is_empty() && report.items.iter().any(|row| is_different(&row));
-    if report.items.iter().filter(is_different).any(|row| !policies.contains_key(&row.topic)) {
+    show_results(report, &policies, context)
+}
+
+/// Returns the leader of each selected partition whose leader is among the `live` brokers.
+fn live_leaders(selected: &SelectedPartitions, live: &BTreeSet<NodeId>) -> BTreeMap<TopicPartition, NodeId> {
+    let mut leaders = BTreeMap::new();
+    for topic_partition in &selected.partitions {
+        let leader = selected.partition(topic_partition).and_then(|partition| partition.leader);
+        if let Some(leader) = leader
+            && live.contains(&leader)
+        {
+            leaders.insert(topic_partition.clone(), leader);
+        }
+    }
+    leaders
+}
+
+/// Prints the report and returns the exit code. `policies` has the known values of `cleanup.policy` by topic.
+fn show_results(
+    mut report: Report<PartitionVerifyRow>,
+    policies: &BTreeMap<String, String>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let diverged: Vec<_> = report.items.iter().filter(|row| !row.same && !row.compacted).collect();
+    if diverged.iter().any(|row| !policies.contains_key(&row.topic)) {
         context.warn("warning: cleanup.policy is unknown: replicas of a compacted topic differ without harm");
     }
+
+    // A failed comparison takes precedence over a difference, but a broker that was left out does not.
+    let exits_with_condition = !diverged.is_empty() && report.failures.is_empty();
     report.failures.extend(left_out(&report.items));
     let exit = context.show(&report)?;
-    Ok(if differs { Exit::CONDITION } else { exit })
+    Ok(if exits_with_condition { Exit::CONDITION } else { exit })
 }
 
 fn not_compared(partition: &TopicPartition, leader: Option<NodeId>) -> Failure {
@@ -219,7 +237,7 @@ struct PartitionComparison {
     below: Offset,
 }
 
-fn job(
+fn plan_comparison(
     topic_partition: &TopicPartition,
     partition: &Partition,
     live: &BTreeSet<NodeId>,
@@ -298,7 +316,7 @@ impl PartitionComparison {
         client: &Client,
         at: Offset,
     ) -> Result<BTreeMap<i32, Vec<BatchRow>>, kr_client::Error> {
-        let mut asked = JoinSet::new();
+        let mut reads = JoinSet::new();
         for broker in self.followers.iter().chain([&self.leader]).copied() {
             let client = client.clone();
             let wanted = ReplicaLogRequest {
@@ -306,22 +324,25 @@ impl PartitionComparison {
                 from: at,
                 max_bytes: PART_BYTES,
             };
-            asked.spawn(async move { (broker, client.read_replica_log(broker, &[wanted]).await) });
+            reads.spawn(async move { (broker, client.read_replica_log(broker, &[wanted]).await) });
         }
 
         let mut parts = BTreeMap::new();
-        while let Some(answered) = asked.join_next().await {
-            let Ok((broker, read)) = answered else { continue };
-            let unread = |reason: String| kr_client::Error::Records {
+        while let Some(joined) = reads.join_next().await {
+            let Ok((broker, response)) = joined else { continue };
+            let read_error = |reason: String| kr_client::Error::Records {
                 what: format!("read {} on broker {broker}", self.topic_partition),
                 reason,
             };
-            let left_out = || unread("the answer does not contain it".to_owned());
-            let part: ReplicaLogPart = read?.remove(&self.topic_partition).ok_or_else(left_out)??;
-            let below =
+            let part: ReplicaLogPart = match response?.remove(&self.topic_partition) {
+                Some(part) => part?,
+                None => return Err(read_error("the answer does not contain it".to_owned())),
+            };
+
+            let committed_end =
                 part.high_watermark.map_or(self.below, |high_watermark| high_watermark.min(self.below));
-            let batches =
-                summarize_batches(&part.batches, at, below).map_err(|error| unread(error.to_string()))?;
+            let batches = summarize_batches(&part.batches, at, committed_end)
+                .map_err(|error| read_error(error.to_string()))?;
             parts.insert(broker.0, batches);
         }
         Ok(parts)

@@ -243,7 +243,8 @@ fn describe(
     let knows_subnets = true;
     let acls = facts.acls.as_deref().map(|acls| AclIndex::new(acls, knows_subnets));
     let mut groups: BTreeMap<String, Vec<TopicGroupRow>> = BTreeMap::new();
-    for row in facts.groups.iter_mut().flat_map(std::mem::take) {
+    let has_groups = facts.groups.is_some();
+    for row in facts.groups.take().unwrap_or_default() {
         groups.entry(row.topic.clone()).or_default().push(row);
     }
 
@@ -252,7 +253,8 @@ fn describe(
     for topic in topics {
         let configs = match facts.configs.as_mut().and_then(|all| all.remove(&topic.name)) {
             Some(Ok(configs)) => Some(configs),
-            // Producers and consumers are usually denied the configs. The client has recorded the gap.
+            // Producers and consumers are usually denied the configs, so a denial is a failure only if the user has
+            // selected sections. The client has recorded the gap.
             Some(Err(error)) if has_default_sections && error.required_right().is_some() => None,
             Some(Err(error)) => {
                 failures.push(Failure::of(topic.name.as_str(), &error));
@@ -285,7 +287,7 @@ fn describe(
             replication_factor: facts.reassignments.replication_factor(topic),
             partitions: topic.partitions.iter().map(partition_row).collect(),
             configs: configs.map(|all| all.into_iter().filter(is_wanted).map(ConfigRow::from).collect()),
-            groups: facts.groups.is_some().then(|| groups.remove(&topic.name).unwrap_or_default()),
+            groups: has_groups.then(|| groups.remove(&topic.name).unwrap_or_default()),
             producers: facts.producers.as_mut().and_then(|all| all.remove(&topic.name)),
             acls: acls.as_ref().map(|acls| {
                 acls.about(ResourceType::Topic, &topic.name).into_iter().map(AclRow::of).collect()

@@ -132,46 +132,61 @@ async fn targets(
     context: &mut Context,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<TopicPartition, Target>, CliError> {
-    let check_internal = |topic: &Topic| {
-        if args.include_internal {
-            return Ok(());
-        }
-        refuse_internal(topic, "deleting its records loses committed offsets or transactions")
-    };
-
     if let Some(file) = &args.from_file {
-        if !args.topics.is_empty() || args.topics.is_pattern() {
-            return Err(CliError::usage("use either topic names or --file"));
-        }
-        let text = read_text(file, context)?;
-        let mut targets = target::read_file(&text)
-            .map_err(|error| CliError { message: format!("{file}: {}", error.message), ..error })?;
-
-        let client = context.client().await?;
-        let mut names: Vec<&str> = targets.keys().map(|partition| &*partition.topic).collect();
-        // The keys are sorted by topic, so equal names are adjacent.
-        names.dedup();
-        let mut missing = BTreeSet::new();
-        for (name, topic) in client.describe_topics(&names).await? {
-            match topic {
-                Ok(topic) => check_internal(&topic)?,
-                Err(error) => {
-                    failures.push(Failure::of(name.as_str(), &error));
-                    missing.insert(name);
-                }
-            }
-        }
-        targets.retain(|partition, _| !missing.contains(&*partition.topic));
-        return Ok(targets);
+        return targets_of_file(file, args, context, failures).await;
     }
 
     let to = args.to.as_deref().unwrap_or("end");
     let target = Target::read(to, Timestamp::now())?;
     let topics = args.topics.find_existing(context, args.include_internal, failures).await?;
-    topics.iter().try_for_each(check_internal)?;
+    for topic in &topics {
+        check_internal(topic, args)?;
+    }
+
     failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
     Ok(partitions.into_iter().map(|partition| (partition, target)).collect())
+}
+
+/// Reads the partitions and positions in a file. Topics that cannot be described are left out, and added to `failures`.
+async fn targets_of_file(
+    file: &str,
+    args: &TrimArgs,
+    context: &mut Context,
+    failures: &mut Vec<Failure>,
+) -> Result<BTreeMap<TopicPartition, Target>, CliError> {
+    if !args.topics.is_empty() || args.topics.is_pattern() {
+        return Err(CliError::usage("use either topic names or --file"));
+    }
+    let text = read_text(file, context)?;
+    let mut targets = target::read_file(&text)
+        .map_err(|error| CliError { message: format!("{file}: {}", error.message), ..error })?;
+
+    let client = context.client().await?;
+    let mut names: Vec<&str> = targets.keys().map(|partition| &*partition.topic).collect();
+    // The keys are sorted by topic, so equal names are adjacent.
+    names.dedup();
+
+    let mut missing = BTreeSet::new();
+    for (name, topic) in client.describe_topics(&names).await? {
+        match topic {
+            Ok(topic) => check_internal(&topic, args)?,
+            Err(error) => {
+                failures.push(Failure::of(name.as_str(), &error));
+                missing.insert(name);
+            }
+        }
+    }
+    targets.retain(|partition, _| !missing.contains(&*partition.topic));
+    Ok(targets)
+}
+
+/// Refuses an internal topic without `--include-internal`.
+fn check_internal(topic: &Topic, args: &TrimArgs) -> Result<(), CliError> {
+    if args.include_internal {
+        return Ok(());
+    }
+    refuse_internal(topic, "deleting its records loses committed offsets or transactions")
 }
 
 /// Converts positions to offsets, and returns the planned deletion for each partition.
