@@ -26,21 +26,7 @@ impl Config {
 
         let mut options = Options::default();
         let mut warnings = self.warnings.clone();
-        let providers = self.providers();
-        // Errors and secrets of a service concern only the commands that use it.
-        let is_used = |key: &str| !providers::is_setting(key) && Service::of_property(key).is_none();
-        for property in self.properties.iter().filter(|property| is_used(&property.key)) {
-            let source = &property.value.source;
-            let warning = set_property(&mut options, property, &providers, lookup)
-                .map_err(|error| error.hint(format!("set by {source}")))?;
-            let warning = warning.map(|warning| format!("{warning}, set by {source}"));
-            if let Some(warning) = warning
-                && !warnings.contains(&warning)
-            {
-                warnings.push(warning);
-            }
-        }
-
+        self.set_client_properties(&mut options, &mut warnings, lookup)?;
         options.set_bootstrap(&self.bootstrap.value).map_err(|error| {
             CliError::new(Kind::Config, error.to_string()).hint(format!("set by {}", self.bootstrap.source))
         })?;
@@ -48,15 +34,50 @@ impl Config {
             options.set_timeout(timeout);
         }
 
-        let mut jvm_warnings = Vec::new();
+        warnings.extend(self.complete_security(&mut options, lookup)?);
+        Ok((options, warnings))
+    }
+
+    /// Sets the properties that concern the brokers, and adds each new warning about them to `warnings`.
+    fn set_client_properties(
+        &self,
+        options: &mut Options,
+        warnings: &mut Vec<String>,
+        lookup: &mut SecretResolver<'_>,
+    ) -> Result<(), CliError> {
+        let providers = self.providers();
+        // Errors and secrets of a service concern only the commands that use it.
+        let is_used = |key: &str| !providers::is_setting(key) && Service::of_property(key).is_none();
+        for property in self.properties.iter().filter(|property| is_used(&property.key)) {
+            let source = &property.value.source;
+            let warning = set_property(options, property, &providers, lookup)
+                .map_err(|error| error.hint(format!("set by {source}")))?;
+            let Some(warning) = warning else { continue };
+
+            let warning = format!("{warning}, set by {source}");
+            if !warnings.contains(&warning) {
+                warnings.push(warning);
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the parts of the login that come from the environment or the user, and prepares the security settings.
+    /// Returns warnings about settings that are ignored.
+    fn complete_security(
+        &self,
+        options: &mut Options,
+        lookup: &mut SecretResolver<'_>,
+    ) -> Result<Vec<String>, CliError> {
+        let mut warnings = Vec::new();
         if options.security.protocol().is_sasl() {
             let has_login_module = self.properties().any(|(key, _)| key == "sasl.jaas.config");
-            jvm_warnings = jvm::apply(&mut options, has_login_module, lookup.environment);
+            warnings = jvm::apply(options, has_login_module, lookup.environment);
         }
-        self.password(&mut options, lookup)?;
-        let variables =
-            lookup.environment.variables().map(|(name, value)| (name.to_owned(), Secret::new(value)));
+        self.password(options, lookup)?;
         if options.security.protocol().is_sasl() {
+            let variables =
+                lookup.environment.variables().map(|(name, value)| (name.to_owned(), Secret::new(value)));
             options.security.sasl_mut().aws.variables = variables.collect();
         }
 
@@ -66,12 +87,11 @@ impl Config {
             // An ignored setting may be the cause, so these warnings become hints.
             let failed = CliError::new(Kind::Config, error.to_string());
             let hint = kr_client::Error::from(error).hint().map(str::to_owned);
-            return Err(jvm_warnings.into_iter().chain(unsupported).chain(hint).fold(failed, CliError::hint));
+            return Err(warnings.into_iter().chain(unsupported).chain(hint).fold(failed, CliError::hint));
         }
 
-        warnings.extend(jvm_warnings);
         warnings.extend(unsupported.into_iter().map(|what| format!("{what} and is ignored")));
-        Ok((options, warnings))
+        Ok(warnings)
     }
 
     /// Replaces the variables of config providers in the bootstrap servers.
@@ -136,7 +156,8 @@ pub(super) fn set_property(
     let base = PathBase { environment: lookup.environment, beside: dir.as_deref() };
     let failed = |why| CliError::new(Kind::Config, format!("cannot get {key}: {why}"));
     let expanded = providers.expand(&written, base).map_err(failed)?;
-    // A password that looks like a variable must stay unchanged.
+
+    // A password that looks like a variable must stay unchanged. The only secret with paths is the JAAS entry.
     let has_paths = !known.is_secret || key == "sasl.jaas.config";
     let has_unlisted_provider = providers.has_unlisted(&written);
     let resolved =

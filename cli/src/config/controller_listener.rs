@@ -58,55 +58,61 @@ impl<'a> ControllerListener<'a> {
 
     /// Changes the security properties of a configuration to those of the listener. `file` is named as their source.
     pub fn apply(&self, config: &mut Config, file: &Path) {
-        let has_kerberos = config.properties().any(|(key, value)| {
-            key.starts_with("sasl.")
-                && (value.value == kerberos::MECHANISM || key.starts_with("sasl.kerberos."))
-        });
-        // Removes the properties that start with one of the prefixes, and appends the pairs.
-        let mut replace = |prefixes: &[&str], pairs: Vec<(&str, String)>| {
-            config
-                .properties
-                .retain(|property| !prefixes.iter().any(|prefix| property.key.starts_with(prefix)));
-            config.properties.extend(pairs.into_iter().map(|(key, value)| Property {
-                key: key.to_owned(),
-                value: SourcedValue { value, source: ValueSource::File(file.to_owned()) },
-            }));
-        };
-
         let protocol = self.node.protocol(self.name).unwrap_or("PLAINTEXT").to_uppercase();
-        replace(&[], vec![("security.protocol", protocol.clone())]);
+        append(config, "security.protocol", protocol.clone(), file);
+
         if protocol.ends_with("SSL") {
-            let needs_client_key =
-                self.get("ssl.client.auth").is_some_and(|wanted| !wanted.eq_ignore_ascii_case("none"));
-            for group in [TRUST_STORE, HOST_CHECK].into_iter().chain(needs_client_key.then_some(KEY_STORE)) {
-                if let Some(pairs) = self.available(&group) {
-                    replace(group.replaces, pairs);
-                }
-            }
+            self.apply_tls(config, file);
         } else {
-            replace(&["ssl."], Vec::new());
+            remove_prefixed(config, &["ssl."]);
         }
 
         if protocol.starts_with("SASL_") {
-            let mechanism = self.node.get("sasl.mechanism.controller.protocol").unwrap_or("GSSAPI");
-            match self.login(mechanism) {
-                Some(login) => replace(&["sasl."], vec![("sasl.jaas.config", login)]),
-                // A Kerberos ticket is valid for every listener.
-                None if mechanism == kerberos::MECHANISM && has_kerberos => {}
-                None => config.warnings.push(format!(
-                    "{} has no login that this machine can read, so the controllers get the credentials for the \
-                     brokers; specify client properties with --controller-config to use others",
-                    file.display()
-                )),
-            }
-            replace(&[], vec![("sasl.mechanism", mechanism.to_owned())]);
-            if mechanism == kerberos::MECHANISM
-                && let Some(service) = self.get(SERVICE).and_then(|name| self.resolve(name))
-            {
-                replace(&[], vec![(SERVICE, service)]);
-            }
+            self.apply_sasl(config, file);
         } else {
-            replace(&["sasl."], Vec::new());
+            remove_prefixed(config, &["sasl."]);
+        }
+    }
+
+    /// Replaces each group of TLS properties for which the listener has values that this machine can use.
+    fn apply_tls(&self, config: &mut Config, file: &Path) {
+        let needs_client_key =
+            self.get("ssl.client.auth").is_some_and(|wanted| !wanted.eq_ignore_ascii_case("none"));
+        for group in [TRUST_STORE, HOST_CHECK].into_iter().chain(needs_client_key.then_some(KEY_STORE)) {
+            let Some(pairs) = self.available(&group) else { continue };
+            remove_prefixed(config, group.replaces);
+            for (key, value) in pairs {
+                append(config, key, value, file);
+            }
+        }
+    }
+
+    /// Selects the mechanism of the listener, and its login if this machine can read that.
+    fn apply_sasl(&self, config: &mut Config, file: &Path) {
+        let mechanism = self.node.get("sasl.mechanism.controller.protocol").unwrap_or("GSSAPI");
+        let brokers_use_kerberos = config.properties().any(|(key, value)| {
+            key.starts_with("sasl.")
+                && (value.value == kerberos::MECHANISM || key.starts_with("sasl.kerberos."))
+        });
+        match self.login(mechanism) {
+            Some(login) => {
+                remove_prefixed(config, &["sasl."]);
+                append(config, "sasl.jaas.config", login, file);
+            }
+            // A Kerberos ticket is valid for every listener.
+            None if mechanism == kerberos::MECHANISM && brokers_use_kerberos => {}
+            None => config.warnings.push(format!(
+                "{} has no login that this machine can read, so the controllers get the credentials for the \
+                 brokers; specify client properties with --controller-config to use others",
+                file.display()
+            )),
+        }
+
+        append(config, "sasl.mechanism", mechanism.to_owned(), file);
+        if mechanism == kerberos::MECHANISM
+            && let Some(service) = self.get(SERVICE).and_then(|name| self.resolve(name))
+        {
+            append(config, SERVICE, service, file);
         }
     }
 
@@ -139,6 +145,17 @@ impl<'a> ControllerListener<'a> {
         (has_password || mechanism == kerberos::MECHANISM && has_keytab(&login) == Some(true))
             .then_some(login)
     }
+}
+
+/// Adds a property from `file`, which overrides earlier ones with the same key.
+fn append(config: &mut Config, key: &str, value: String, file: &Path) {
+    let value = SourcedValue { value, source: ValueSource::File(file.to_owned()) };
+    config.properties.push(Property { key: key.to_owned(), value });
+}
+
+/// Removes the properties that start with one of the prefixes.
+fn remove_prefixed(config: &mut Config, prefixes: &[&str]) {
+    config.properties.retain(|property| !prefixes.iter().any(|prefix| property.key.starts_with(prefix)));
 }
 
 /// Returns true if the keytab of a login names its principal. Nodes often have different keytabs at the same path.

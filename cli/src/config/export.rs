@@ -43,30 +43,34 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
             ExportFormat::Java => java_sasl(&mut page, options),
             ExportFormat::Librdkafka => librdkafka_sasl(&mut page, options),
         }
+        note_unexported_oauth(&mut page, &options.security.sasl().oauth, format);
+    }
 
-        let oauth = &options.security.sasl().oauth;
-        for (is_set, what) in [
-            (oauth.token.is_some(), "sasl.oauthbearer.token"),
-            (oauth.command.is_some(), "sasl.oauthbearer.token.command"),
-            (oauth.assertion.file.is_some() || oauth.assertion.key.is_some(), "sasl.oauthbearer.assertion.*"),
-            (oauth.unsecured_subject.is_some(), "the subject of unsecured tokens"),
-            (oauth.uses_strimzi() && format != ExportFormat::Java, "the login with Strimzi's options"),
-            (oauth.endpoint_tls.key.is_some(), "the client key for the token endpoint"),
-        ] {
-            if is_set {
-                page.comment(&format!("{what} is not exported"));
+    if !options.registry.urls.is_empty() {
+        match format {
+            ExportFormat::Java => java_registry(&mut page, &options.registry),
+            ExportFormat::Librdkafka => {
+                page.comment("the schema registry is not exported: librdkafka has no properties for it")
             }
         }
     }
+    page.text
+}
 
-    match format {
-        _ if options.registry.urls.is_empty() => {}
-        ExportFormat::Java => java_registry(&mut page, &options.registry),
-        ExportFormat::Librdkafka => {
-            page.comment("the schema registry is not exported: librdkafka has no properties for it")
+/// Writes a comment for each OAuth setting that the file leaves out.
+fn note_unexported_oauth(page: &mut Page, oauth: &OauthOptions, format: ExportFormat) {
+    for (is_set, what) in [
+        (oauth.token.is_some(), "sasl.oauthbearer.token"),
+        (oauth.command.is_some(), "sasl.oauthbearer.token.command"),
+        (oauth.assertion.file.is_some() || oauth.assertion.key.is_some(), "sasl.oauthbearer.assertion.*"),
+        (oauth.unsecured_subject.is_some(), "the subject of unsecured tokens"),
+        (oauth.uses_strimzi() && format != ExportFormat::Java, "the login with Strimzi's options"),
+        (oauth.endpoint_tls.key.is_some(), "the client key for the token endpoint"),
+    ] {
+        if is_set {
+            page.comment(&format!("{what} is not exported"));
         }
     }
-    page.text
 }
 
 /// Writes the registry's own settings. Java needs the source of credentials even where `kr` derives it.
@@ -168,26 +172,26 @@ fn write_tls(page: &mut Page, options: &Options, format: ExportFormat) {
     let tls = options.security.tls();
     let is_java = format == ExportFormat::Java;
     if let Some(trust) = &tls.trust {
-        match (&trust.location, is_java) {
-            (MaterialLocation::File(file), true) => {
+        match (&trust.location, format) {
+            (MaterialLocation::File(file), ExportFormat::Java) => {
                 page.plain("ssl.truststore.location", &file.display().to_string());
                 page.plain("ssl.truststore.type", store_type(file));
             }
-            (MaterialLocation::File(file), false) => {
+            (MaterialLocation::File(file), ExportFormat::Librdkafka) => {
                 page.plain("ssl.ca.location", &file.display().to_string())
             }
-            (MaterialLocation::Text(pem), true) => {
+            (MaterialLocation::Text(pem), ExportFormat::Java) => {
                 page.plain("ssl.truststore.type", "PEM");
                 page.plain("ssl.truststore.certificates", pem.expose());
             }
-            (MaterialLocation::Text(pem), false) => page.plain("ssl.ca.pem", pem.expose()),
+            (MaterialLocation::Text(pem), ExportFormat::Librdkafka) => page.plain("ssl.ca.pem", pem.expose()),
         }
         if is_java && let Some(password) = &tls.trust_password {
             page.secret("ssl.truststore.password", password.expose());
         }
     }
 
-    write_client_key(page, options, is_java);
+    write_client_key(page, options, format);
     if !tls.verify_host {
         page.plain("ssl.endpoint.identification.algorithm", if is_java { "" } else { "none" });
     }
@@ -200,39 +204,47 @@ fn write_tls(page: &mut Page, options: &Options, format: ExportFormat) {
     }
 }
 
-/// Writes the client's certificate, key and their passwords, with the property names of Java or else of librdkafka.
-fn write_client_key(page: &mut Page, options: &Options, is_java: bool) {
+/// Writes the client's certificate, key and their passwords, with the property names of the format.
+fn write_client_key(page: &mut Page, options: &Options, format: ExportFormat) {
     let tls = options.security.tls();
     if let Some(certificate) = &tls.certificate {
-        match (&certificate.location, is_java) {
-            (MaterialLocation::File(file), false) => {
+        match (&certificate.location, format) {
+            (MaterialLocation::File(file), ExportFormat::Librdkafka) => {
                 page.plain("ssl.certificate.location", &file.display().to_string())
             }
-            (MaterialLocation::File(file), true) => {
+            (MaterialLocation::File(file), ExportFormat::Java) => {
                 let file = file.display();
                 page.comment(&format!(
                     "Java requires the certificate {file} and its key in one PEM file or key store"
                 ));
             }
-            (MaterialLocation::Text(pem), true) => page.plain("ssl.keystore.certificate.chain", pem.expose()),
-            (MaterialLocation::Text(pem), false) => page.plain("ssl.certificate.pem", pem.expose()),
+            (MaterialLocation::Text(pem), ExportFormat::Java) => {
+                page.plain("ssl.keystore.certificate.chain", pem.expose())
+            }
+            (MaterialLocation::Text(pem), ExportFormat::Librdkafka) => {
+                page.plain("ssl.certificate.pem", pem.expose())
+            }
         }
     }
 
     if let Some(key) = &tls.key {
-        match (&key.location, is_java) {
-            (MaterialLocation::File(file), true) => {
+        match (&key.location, format) {
+            (MaterialLocation::File(file), ExportFormat::Java) => {
                 page.plain("ssl.keystore.location", &file.display().to_string());
                 page.plain("ssl.keystore.type", store_type(file));
             }
-            (MaterialLocation::File(file), false) if store_type(file) == "PEM" => {
+            (MaterialLocation::File(file), ExportFormat::Librdkafka) if store_type(file) == "PEM" => {
                 page.plain("ssl.key.location", &file.display().to_string());
             }
-            (MaterialLocation::File(file), false) => {
+            (MaterialLocation::File(file), ExportFormat::Librdkafka) => {
                 page.plain("ssl.keystore.location", &file.display().to_string())
             }
-            (MaterialLocation::Text(pem), true) => page.secret("ssl.keystore.key", pem.expose()),
-            (MaterialLocation::Text(pem), false) => page.secret("ssl.key.pem", pem.expose()),
+            (MaterialLocation::Text(pem), ExportFormat::Java) => {
+                page.secret("ssl.keystore.key", pem.expose())
+            }
+            (MaterialLocation::Text(pem), ExportFormat::Librdkafka) => {
+                page.secret("ssl.key.pem", pem.expose())
+            }
         }
     }
 
@@ -366,20 +378,7 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
     let sasl = options.security.sasl();
     page.plain("sasl.mechanisms", sasl.mechanism_name().unwrap_or_default());
     if sasl.mechanism_name() == Some(kerberos::MECHANISM) {
-        let kerberos = &sasl.kerberos;
-        page.plain("sasl.kerberos.service.name", kerberos.service_name());
-        if let Some(name) = &kerberos.principal {
-            page.plain("sasl.kerberos.principal", name);
-        }
-        if let Some(file) = &kerberos.keytab {
-            page.plain("sasl.kerberos.keytab", &file.display().to_string());
-        }
-        if kerberos.uses_default_keytab && kerberos.keytab.is_none() {
-            page.comment("set sasl.kerberos.keytab to the path of the default keytab");
-        }
-        if let Some(name) = &kerberos.cache {
-            page.comment(&format!("set KRB5CCNAME={name} for the ticket cache"));
-        }
+        librdkafka_kerberos(page, &sasl.kerberos);
     }
 
     if let Some(user) = &sasl.username {
@@ -388,8 +387,35 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
     if let Some(password) = &sasl.password {
         page.secret("sasl.password", password.expose());
     }
+    librdkafka_oauth(page, &sasl.oauth);
 
-    let oauth = &sasl.oauth;
+    if sasl.aws.signs_tokens || sasl.mechanism.as_deref() == Some(aws::MECHANISM) {
+        page.comment(
+            "librdkafka has no IAM login: use OAUTHBEARER with a token callback from AWS's signer library",
+        );
+    }
+    if sasl.is_delegation_token {
+        page.comment("the password is a delegation token, which librdkafka does not support");
+    }
+}
+
+fn librdkafka_kerberos(page: &mut Page, kerberos: &KerberosOptions) {
+    page.plain("sasl.kerberos.service.name", kerberos.service_name());
+    if let Some(name) = &kerberos.principal {
+        page.plain("sasl.kerberos.principal", name);
+    }
+    if let Some(file) = &kerberos.keytab {
+        page.plain("sasl.kerberos.keytab", &file.display().to_string());
+    }
+    if kerberos.uses_default_keytab && kerberos.keytab.is_none() {
+        page.comment("set sasl.kerberos.keytab to the path of the default keytab");
+    }
+    if let Some(name) = &kerberos.cache {
+        page.comment(&format!("set KRB5CCNAME={name} for the ticket cache"));
+    }
+}
+
+fn librdkafka_oauth(page: &mut Page, oauth: &OauthOptions) {
     if let Some(url) = &oauth.endpoint {
         page.plain("sasl.oauthbearer.method", "oidc");
         page.plain("sasl.oauthbearer.token.endpoint.url", url);
@@ -412,15 +438,6 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
         let pairs: Vec<String> =
             oauth.extensions.iter().map(|(name, value)| format!("{name}={value}")).collect();
         page.plain("sasl.oauthbearer.extensions", &pairs.join(","));
-    }
-
-    if sasl.aws.signs_tokens || sasl.mechanism.as_deref() == Some(aws::MECHANISM) {
-        page.comment(
-            "librdkafka has no IAM login: use OAUTHBEARER with a token callback from AWS's signer library",
-        );
-    }
-    if sasl.is_delegation_token {
-        page.comment("the password is a delegation token, which librdkafka does not support");
     }
 }
 

@@ -173,8 +173,51 @@ struct MissingCluster {
     hints: Vec<String>,
 }
 
-/// Context in the file: its name, the source of the name, and the entry.
-type FoundContext = (String, ValueSource, ContextEntry);
+/// Context in the file.
+struct FoundContext {
+    name: String,
+    /// Source of the name.
+    selected_by: ValueSource,
+    entry: ContextEntry,
+}
+
+impl FoundContext {
+    /// Returns the source of the values in the entry.
+    fn value_source(&self) -> ValueSource {
+        ValueSource::Context { name: self.name.clone(), file: self.entry.file.clone() }
+    }
+
+    fn properties(&self) -> Vec<Property> {
+        let property = |(key, value): (&String, &String)| Property {
+            key: key.clone(),
+            value: SourcedValue { value: value.clone(), source: self.value_source() },
+        };
+        self.entry.properties.iter().map(property).collect()
+    }
+
+    fn chosen(&self) -> SourcedValue<ChosenContext> {
+        let value = ChosenContext { name: self.name.clone(), is_dev: self.entry.is_dev() };
+        SourcedValue { value, source: self.selected_by.clone() }
+    }
+}
+
+/// Brokers to connect to, and the context whose properties and safety rules apply.
+struct SelectedCluster {
+    servers: SourcedValue<Vec<String>>,
+    context: Option<FoundContext>,
+}
+
+impl SelectedCluster {
+    fn of_context(context: FoundContext) -> Self {
+        let servers =
+            SourcedValue { value: context.entry.bootstrap_servers.clone(), source: context.value_source() };
+        Self { servers, context: Some(context) }
+    }
+
+    fn of_default(servers: Vec<String>) -> Self {
+        Self { servers: SourcedValue { value: servers, source: ValueSource::Default }, context: None }
+    }
+}
 
 /// Configuration of one command.
 #[derive(Clone, Debug)]
@@ -234,43 +277,33 @@ impl Config {
         properties.extend(layers.properties_of_flags(command_config.expose(), &mut warnings)?);
 
         let named_by_properties = take_bootstrap(&mut properties);
-        let (bootstrap, entry, unusable) =
-            match layers.bootstrap(named.as_ref(), named_by_properties.clone(), &properties) {
-                Ok((bootstrap, entry)) => (bootstrap, entry, None),
+        let mut unusable = None;
+        let SelectedCluster { servers, context } =
+            match layers.select_cluster(named.as_ref(), named_by_properties.clone(), &properties) {
+                Ok(cluster) => cluster,
                 Err(error) if global.context.is_some() => return Err(error),
+                // The error is kept until a command needs the cluster.
                 Err(error) => {
-                    let nothing = SourcedValue { value: Vec::new(), source: ValueSource::Default };
-                    (nothing, None, Some(MissingCluster { message: error.message, hints: error.hints }))
+                    unusable = Some(MissingCluster { message: error.message, hints: error.hints });
+                    SelectedCluster::of_default(Vec::new())
                 }
             };
-        check_servers(&bootstrap)?;
+        check_servers(&servers)?;
 
         // Later properties override earlier ones, so those of a dev cluster or a context go to the front.
-        if entry.is_none() {
-            properties.splice(0..0, layers.properties_of_dev_cluster(&bootstrap.value));
-        }
+        let cluster_properties = match &context {
+            Some(context) => context.properties(),
+            None => layers.properties_of_dev_cluster(&servers.value),
+        };
+        properties.splice(0..0, cluster_properties);
 
-        let safety = entry.as_ref().map(|(_, _, entry)| entry.safety.clone()).unwrap_or_default();
-        let expectations =
-            Arc::new(entry.as_ref().map(|(_, _, entry)| entry.expectations.clone()).unwrap_or_default());
-        let color = entry.as_ref().and_then(|(_, _, entry)| entry.color);
-        let mut context = None;
-        if let Some((name, source, entry)) = entry {
-            let value_source = ValueSource::Context { name: name.clone(), file: entry.file.clone() };
-            let context_properties = entry.properties.iter().map(|(key, value)| Property {
-                key: key.clone(),
-                value: SourcedValue { value: value.clone(), source: value_source.clone() },
-            });
-            properties.splice(0..0, context_properties);
-            context = Some(SourcedValue { value: ChosenContext { name, is_dev: entry.is_dev() }, source });
-        }
-
+        let entry = context.as_ref().map(|context| &context.entry);
         let mut config = Self {
-            bootstrap,
-            context,
-            safety,
-            expectations,
-            color,
+            bootstrap: servers,
+            context: context.as_ref().map(FoundContext::chosen),
+            safety: entry.map(|entry| entry.safety.clone()).unwrap_or_default(),
+            expectations: Arc::new(entry.map(|entry| entry.expectations.clone()).unwrap_or_default()),
+            color: entry.and_then(|entry| entry.color),
             store,
             warnings,
             file,
@@ -449,59 +482,66 @@ impl Layers<'_> {
     ///
     /// `named` is the context of `-c`, of `$KR_CONTEXT`, or else the current one of the file. `from_properties` is
     /// the value of `bootstrap.servers` in the properties.
-    fn bootstrap(
+    fn select_cluster(
         &self,
         named: Option<&SourcedValue<String>>,
         from_properties: Option<SourcedValue<Vec<String>>>,
         properties: &[Property],
-    ) -> Result<(SourcedValue<Vec<String>>, Option<FoundContext>), CliError> {
+    ) -> Result<SelectedCluster, CliError> {
         // A context of `-c` or `$KR_CONTEXT` applies even if the brokers come from another source.
-        let chosen_name = named.filter(|name| !name.source.is_default());
-        let chosen = match chosen_name {
-            Some(name) => self.of_context(name)?.1,
-            None => None,
+        let explicit_context = match named {
+            Some(name) if !name.source.is_default() => Some(self.find_context(name)?),
+            _ => None,
         };
 
-        let flags = &self.global.bootstrap;
-        if !flags.is_empty() {
-            return Ok((
-                SourcedValue { value: flags.clone(), source: ValueSource::Flag("--bootstrap-server") },
-                chosen,
-            ));
+        if !self.global.bootstrap.is_empty() {
+            let source = ValueSource::Flag("--bootstrap-server");
+            let servers = SourcedValue { value: self.global.bootstrap.clone(), source };
+            return Ok(SelectedCluster { servers, context: explicit_context });
         }
-        if let Some(name) = named.filter(|name| matches!(name.source, ValueSource::Flag(_))) {
-            return self.of_context(name);
-        }
-
-        let (of_command_line, of_environment) = match from_properties {
-            Some(servers) if servers.source.is_of_command_line() => (Some(servers), None),
-            other => (None, other),
-        };
-        if let Some(bootstrap) = of_command_line {
-            return Ok((bootstrap, chosen));
-        }
-        if let Some(bootstrap) =
-            self.of_variables(["KR_BOOTSTRAP_SERVERS", "KR_BOOTSTRAP"])?.or(of_environment)
+        if self.global.context.is_some()
+            && let Some(context) = explicit_context
         {
-            return Ok((bootstrap, chosen));
+            return Ok(SelectedCluster::of_context(context));
+        }
+        if let Some(servers) = self.servers_of_properties_or_variables(from_properties)? {
+            return Ok(SelectedCluster { servers, context: explicit_context });
         }
 
         self.refuse_empty("KR_CONTEXT", "the name of a context")?;
-        if let Some(name) = chosen_name {
-            return self.of_context(name);
+        if let Some(context) = explicit_context {
+            return Ok(SelectedCluster::of_context(context));
         }
+
         // Falling back to the current context could send a change to the wrong cluster.
         if let Some(file) = &self.global.command_config
             && self.global.bootstrap_controllers.is_empty()
         {
             return Err(without_servers(file, properties));
         }
+        self.fallback_cluster(named)
+    }
 
+    /// Returns the first of: `bootstrap.servers` on the command line, the variables of `kr` for brokers, and that
+    /// property in the environment.
+    fn servers_of_properties_or_variables(
+        &self,
+        from_properties: Option<SourcedValue<Vec<String>>>,
+    ) -> Result<Option<SourcedValue<Vec<String>>>, CliError> {
+        if from_properties.as_ref().is_some_and(|servers| servers.source.is_of_command_line()) {
+            return Ok(from_properties);
+        }
+        Ok(self.of_variables(["KR_BOOTSTRAP_SERVERS", "KR_BOOTSTRAP"])?.or(from_properties))
+    }
+
+    /// Returns the cluster for a command that selects none: the current context of the file, the variables of other
+    /// tools, or the default address.
+    fn fallback_cluster(&self, current: Option<&SourcedValue<String>>) -> Result<SelectedCluster, CliError> {
         if self.global.config.is_none() {
             self.refuse_empty("KR_CONFIG", "the path of a configuration")?;
         }
-        if let Some(name) = named {
-            return self.of_context(name);
+        if let Some(name) = current {
+            return Ok(SelectedCluster::of_context(self.find_context(name)?));
         }
         if let (None, Some(file)) = (&self.global.config, self.environment.var("KR_CONFIG"))
             && !Path::new(file).exists()
@@ -509,10 +549,10 @@ impl Layers<'_> {
             return Err(CliError::new(Kind::Config, format!("$KR_CONFIG is {file}, which does not exist")));
         }
 
-        if let Some(bootstrap) = self.of_variables(["KAFKA_BOOTSTRAP_SERVERS", "KAFKA_BROKERS"])? {
-            return Ok((bootstrap, None));
-        }
-        Ok((SourcedValue { value: vec![DEFAULT_BOOTSTRAP.to_owned()], source: ValueSource::Default }, None))
+        Ok(match self.of_variables(["KAFKA_BOOTSTRAP_SERVERS", "KAFKA_BROKERS"])? {
+            Some(servers) => SelectedCluster { servers, context: None },
+            None => SelectedCluster::of_default(vec![DEFAULT_BOOTSTRAP.to_owned()]),
+        })
     }
 
     /// Returns the servers in the first of these variables that contains any.
@@ -536,10 +576,7 @@ impl Layers<'_> {
         Err(error.hint(format!("set it to {wanted}, or unset it")))
     }
 
-    fn of_context(
-        &self,
-        name: &SourcedValue<String>,
-    ) -> Result<(SourcedValue<Vec<String>>, Option<FoundContext>), CliError> {
+    fn find_context(&self, name: &SourcedValue<String>) -> Result<FoundContext, CliError> {
         let file = self.file.unwrap_or(Path::new("the configuration")).to_path_buf();
         let Some(entry) = self.store.contexts.get(&name.value) else {
             let mut error = self.store.unknown(&name.value, &file);
@@ -552,9 +589,7 @@ impl Layers<'_> {
             }
             return Err(error);
         };
-        let source = ValueSource::Context { name: name.value.clone(), file: entry.file.clone() };
-        let bootstrap = SourcedValue { value: entry.bootstrap_servers.clone(), source };
-        Ok((bootstrap, Some((name.value.clone(), name.source.clone(), entry.clone()))))
+        Ok(FoundContext { name: name.value.clone(), selected_by: name.source.clone(), entry: entry.clone() })
     }
 
     /// Returns the client properties in environment variables such as `KR_CLIENT_ID`.

@@ -51,15 +51,7 @@ pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) ->
     let replace_path = |text: &str| replace(Path::new(text.trim())).display().to_string();
     let value = providers::with_paths(value, &replace_path);
 
-    // In librdkafka, `probe` selects the authorities of the system.
-    let may_name_file = !matches!(value.trim(), "" | "probe") && !value.starts_with("${");
-    let takes_path = match key {
-        // Keytabs and ticket caches may have a type, as in `FILE:/x` and `KCM:`.
-        "keyTab" | "ticketCache" | "sasl.kerberos.keytab" => !value.contains(':'),
-        _ if key.starts_with("oauth.") => key.ends_with(".location"),
-        _ => properties::find(key).is_some_and(|property| property.is_path),
-    };
-    if may_name_file && takes_path {
+    if is_path(key, &value) {
         return replace_path(&value);
     }
 
@@ -68,20 +60,40 @@ pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) ->
             Some(file) if !file.starts_with(['/', '$']) => format!("file:{}", replace_path(file)),
             _ => value,
         },
-        "sasl.jaas.config" => {
-            let Ok(entry) = jaas::parse(&value) else { return value };
-            let replace_in_option = |(name, value): &(String, String)| {
-                let is_path = name.starts_with("ssl.")
-                    || name.ends_with(".location")
-                    || matches!(name.as_str(), "keyTab" | "ticketCache");
-                (name.clone(), if is_path { with_paths(name, value, replace) } else { value.clone() })
-            };
-            let options: Vec<(String, String)> = entry.options.iter().map(replace_in_option).collect();
-            // An unchanged entry keeps the user's spelling.
-            if options == entry.options { value } else { jaas::write(&entry.module, &options) }
-        }
+        "sasl.jaas.config" => with_jaas_paths(value, replace),
         _ => value,
     }
+}
+
+/// Returns true if the whole value of a property, or of an option of a login module, is a path.
+fn is_path(key: &str, value: &str) -> bool {
+    // In librdkafka, `probe` selects the authorities of the system.
+    let may_name_file = !matches!(value.trim(), "" | "probe") && !value.starts_with("${");
+    let takes_path = match key {
+        // Keytabs and ticket caches may have a type, as in `FILE:/x` and `KCM:`.
+        "keyTab" | "ticketCache" | "sasl.kerberos.keytab" => !value.contains(':'),
+        _ if key.starts_with("oauth.") => key.ends_with(".location"),
+        _ => properties::find(key).is_some_and(|property| property.is_path),
+    };
+    may_name_file && takes_path
+}
+
+/// Replaces the paths in the options of a login module. Text that is no valid entry stays unchanged.
+fn with_jaas_paths(text: String, replace: &dyn Fn(&Path) -> PathBuf) -> String {
+    let Ok(entry) = jaas::parse(&text) else { return text };
+
+    let mut options = entry.options.clone();
+    for (name, value) in &mut options {
+        let may_be_path = name.starts_with("ssl.")
+            || name.ends_with(".location")
+            || matches!(name.as_str(), "keyTab" | "ticketCache");
+        if may_be_path {
+            *value = with_paths(name, value, replace);
+        }
+    }
+
+    // An unchanged entry keeps the user's spelling.
+    if options == entry.options { text } else { jaas::write(&entry.module, &options) }
 }
 
 #[cfg(test)]

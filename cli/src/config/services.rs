@@ -68,34 +68,12 @@ impl Config {
     ) -> Result<Vec<String>, CliError> {
         let Some(url) = self.service_url(service) else { return Ok(Vec::new()) };
 
-        // The login that is stored with one server must not go to another.
-        let is_for_other_server = |source: &ValueSource| {
-            let names_other_url =
-                self.service_urls(service).any(|other| other.source == *source && other.value != url.value);
-            let is_stored =
-                is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned());
-            names_other_url && is_stored
-        };
-
-        // A user and password replace the token of a source with lower precedence, and the other way round.
-        let gives_login =
-            |property: &Property| selects_login(service, &property.key) && !property.key.ends_with(".source");
-        let last_login = self.properties.iter().rposition(gives_login);
-        let is_overridden = |index: usize, source: &ValueSource| {
-            last_login.is_some_and(|last| index < last && self.properties[last].value.source != *source)
-        };
-
-        let applies = |(index, Property { key, value }): &(usize, &Property)| match key.as_str() {
-            // Of several URL properties, only the selected one applies.
-            key if key == service.url_property() => std::ptr::eq(value, url),
-            key if selects_login(service, key) && is_overridden(*index, &value.source) => false,
-            key if service.has_login_property(key) => !is_for_other_server(&value.source),
-            key => Service::of_property(key) == Some(service),
-        };
-
         let providers = self.providers();
         let mut warnings = Vec::new();
-        for (_, property) in self.properties.iter().enumerate().filter(applies) {
+        for (index, property) in self.properties.iter().enumerate() {
+            if !self.applies_to_service(index, service, url) {
+                continue;
+            }
             let source = &property.value.source;
             let warning = set_property(options, property, &providers, lookup);
             let warning = warning.map_err(|error| error.hint(format!("set by {source}")))?;
@@ -106,6 +84,40 @@ impl Config {
         options.service_mut(service).is_of_cluster =
             url.source == self.bootstrap.source || is_of_context(&url.source);
         Ok(warnings)
+    }
+
+    /// Returns true if the property at this index configures the service at the selected URL.
+    fn applies_to_service(&self, index: usize, service: Service, url: &SourcedValue<String>) -> bool {
+        let Property { key, value } = &self.properties[index];
+        // Of several URL properties, only the selected one applies.
+        if key == service.url_property() {
+            return std::ptr::eq(value, url);
+        }
+        if selects_login(service, key) && self.is_login_overridden(index, service) {
+            return false;
+        }
+        // The login that is stored with one server must not go to another.
+        if service.has_login_property(key) {
+            return !self.stores_other_url(&value.source, service, &url.value);
+        }
+        Service::of_property(key) == Some(service)
+    }
+
+    /// Returns true if the last credentials for the service come after the property at this index, and from another source.
+    ///
+    /// So a user and password replace the token of a source with lower precedence, and the other way round.
+    fn is_login_overridden(&self, index: usize, service: Service) -> bool {
+        let has_credentials =
+            |property: &Property| selects_login(service, &property.key) && !property.key.ends_with(".source");
+        let Some(last) = self.properties.iter().rposition(has_credentials) else { return false };
+        index < last && self.properties[last].value.source != self.properties[index].value.source
+    }
+
+    /// Returns true if the source is a context or a dev cluster that has another URL for the service.
+    fn stores_other_url(&self, source: &ValueSource, service: Service, url: &str) -> bool {
+        let is_stored =
+            is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned());
+        is_stored && self.service_urls(service).any(|other| other.source == *source && other.value != url)
     }
 
     /// Returns the configuration for a command that needs only a service, so that brokers may be missing.

@@ -16,8 +16,6 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
     let (pairs, repeated) = property_file::last_values(syntax.parse(text));
     imported.notes = repeated;
 
-    // A reference to the file is resolved in the syntax that its names indicate.
-    let pairs_via_reference = property_file::parse(text);
     let mut ignored = Vec::new();
     for (key, value) in pairs {
         let has_effect = properties::find(&key).is_some_and(properties::Property::has_effect);
@@ -29,13 +27,9 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
         } else if !has_effect {
             ignored.push(property_file::shown_key(&key, &value).to_owned());
         } else if is_plain_secret {
-            // The secret can stay in the file only if a reference yields the same value and the same paths.
-            let absolute = base.absolute(&key, &value);
-            let has_same_paths = absolute == with_paths(&key, &value, &|path| base.locate_beside(path));
-            let has_same_value = pairs_via_reference.iter().any(|pair| pair.0 == key && pair.1 == value);
-            let location = (has_same_paths && has_same_value).then(|| key.clone());
-            imported.secrets.push(FoundSecret { property: key, value: absolute, location });
+            imported.secrets.push(found_secret(key, &value, text, base));
         } else {
+            // The value may be a reference to a secret in another file, whose path must become absolute too.
             let value = SecretReference::with_paths(&key, &value, &|path| base.locate_beside(path));
             imported.set(&key, base.absolute(&key, &value));
         }
@@ -45,4 +39,17 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
         imported.note(format!("ignored properties without effect here: {}", ignored.join(", ")));
     }
     imported
+}
+
+/// Describes a plain secret in the file with this text.
+///
+/// It gets a location, and so can stay in the file, only if a reference to it yields the same value and the same paths.
+fn found_secret(key: String, value: &str, text: &str, base: PathBase<'_>) -> FoundSecret {
+    let absolute = base.absolute(&key, value);
+    let has_same_paths = absolute == with_paths(&key, value, &|path| base.locate_beside(path));
+    // A reference is resolved in the syntax that the names in the file indicate, which may not be that of the import.
+    let has_same_value = property_file::parse(text).iter().any(|pair| pair.0 == key && pair.1 == value);
+
+    let location = (has_same_paths && has_same_value).then(|| key.clone());
+    FoundSecret { property: key, value: absolute, location }
 }
