@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};
 use super::options::ScriptOptions;
+use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= authorizer-properties= add list remove force topic= group= \
     cluster? transactional-id= delegation-token= user-principal= resource-pattern-type= principal= allow-principal= \
@@ -50,17 +51,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     options.rename("authorizer-properties", "zookeeper");
     let action = options.action("add list remove")?;
 
-    let mut line = resources(options);
-    let pattern = options.value("resource-pattern-type")?.map(|name| name.to_lowercase());
-    match (action, pattern.as_deref().unwrap_or("literal")) {
-        ("list", _) if line.is_empty() => {}
-        (_, _) if line.is_empty() => return Err(options.missing("a resource, such as --topic").into()),
-        ("add", "literal") => {}
-        ("add", "prefixed") => line.push("--prefix".to_owned()),
-        ("add", _) => return Err(options.missing("the pattern type literal or prefixed").into()),
-        (_, pattern) => line.push(format!("--pattern={}", pattern.replace("match", "applies"))),
-    }
-    line.splice(..0, ["acl".to_owned(), action.to_owned()]);
+    let mut line = vec!["acl".to_owned(), action.to_owned()];
+    line.extend(resource_selection(options, action)?);
     if action == "list" {
         return list(call, &words(&line)).await;
     }
@@ -83,18 +75,45 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     for entry in entries {
         let acls: Vec<ListedAcl> = call.items(&[words(&line), words(&entry)].concat()).await?;
         if action == "add" {
-            let (existing, new): (Vec<_>, Vec<_>) = acls.iter().partition(|acl| acl.existed == Some(true));
-            for acl in existing {
-                call.print_escaped(&format!(
-                    "Acl (pattern={}, entry={}) already exists.",
-                    acl.resource(),
-                    acl.entry()
-                ))?;
-            }
-            print_by_resource(call, "Adding", " ", new)?;
+            print_added(call, &acls)?;
         }
     }
     Ok(())
+}
+
+/// Takes the resources and their pattern type, and returns them as options of `kr acl`. Only `list` needs no resource.
+fn resource_selection(options: &mut ScriptOptions, action: &str) -> Result<Vec<String>, CliError> {
+    let mut selection = resources(options);
+    let pattern = options.value("resource-pattern-type")?.map(|name| name.to_lowercase());
+    if selection.is_empty() {
+        return if action == "list" {
+            Ok(selection)
+        } else {
+            Err(options.missing("a resource, such as --topic"))
+        };
+    }
+
+    match (action, pattern.as_deref().unwrap_or("literal")) {
+        ("add", "literal") => {}
+        ("add", "prefixed") => selection.push("--prefix".to_owned()),
+        ("add", _) => return Err(options.missing("the pattern type literal or prefixed")),
+        // Kafka's pattern type `match` is called `applies` in `kr`.
+        (_, pattern) => selection.push(format!("--pattern={}", pattern.replace("match", "applies"))),
+    }
+    Ok(selection)
+}
+
+/// Prints the ACLs that already existed, and then the new ones.
+fn print_added(call: &mut Call, acls: &[ListedAcl]) -> Result<(), ScriptError> {
+    let (existing, new): (Vec<_>, Vec<_>) = acls.iter().partition(|acl| acl.existed == Some(true));
+    for acl in existing {
+        call.print_escaped(&format!(
+            "Acl (pattern={}, entry={}) already exists.",
+            acl.resource(),
+            acl.entry()
+        ))?;
+    }
+    print_by_resource(call, "Adding", " ", new)
 }
 
 fn resources(options: &mut ScriptOptions) -> Vec<String> {

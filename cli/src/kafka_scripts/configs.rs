@@ -20,6 +20,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     let action = options.action("alter describe")?;
     let (kind, name) = entity(options)?;
+    // Users and clients have quotas and credentials in place of configs.
     let has_quotas = ["user", "client"].contains(&kind);
     if action == "describe" {
         return if has_quotas {
@@ -33,10 +34,11 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let deleted =
         options.values("delete-config").iter().flat_map(|keys| crate::config::split(keys)).collect();
     let edits = ConfigEdits { added, deleted };
+    if edits.added.is_empty() && edits.deleted.is_empty() {
+        return Err(options.missing("--add-config or --delete-config").into());
+    }
+
     let (description, entity) = match &name {
-        _ if edits.added.is_empty() && edits.deleted.is_empty() => {
-            return Err(options.missing("--add-config or --delete-config").into());
-        }
         EntityName::Named(name) => (format!("config for {kind} {name}"), format!("{kind}/{name}")),
         EntityName::Default => {
             (format!("default config for {kind}s in the cluster"), format!("{kind}/default"))

@@ -34,10 +34,19 @@ struct Reading {
     count: u64,
     limit: Option<u64>,
     /// Time without a record after which the call ends. As in Kafka, that is a success.
-    patience: Option<Duration>,
+    idle_timeout: Option<Duration>,
     last_record: Instant,
     /// Offsets after the printed records that are not committed yet.
     positions: BTreeMap<TopicPartition, Offset>,
+}
+
+/// Client properties that decide what a call reads and commits.
+struct ConsumerProperties {
+    group: Option<String>,
+    isolation: IsolationLevel,
+    /// Start without `--offset` and `--from-beginning`.
+    default_start: StartAt,
+    commits: bool,
 }
 
 /// Runs `kafka-console-consumer`.
@@ -45,64 +54,47 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     let formatter = formatter(options, call.context.io.stdout_is_terminal)?;
     let limit = options.number("max-messages")?.and_then(|count| count.try_into().ok());
-    let patience =
+    let idle_timeout =
         options.number("timeout-ms")?.and_then(|millis| millis.try_into().ok()).map(Duration::from_millis);
     let pattern = options.value("include whitelist")?;
-    let topic = pattern.is_none().then(|| options.required("topic")).transpose()?;
+    let topic = if pattern.is_none() { Some(options.required("topic")?) } else { None };
     let partition = options.number("partition")?;
     let start = start(options, partition.is_some())?;
 
-    // An option comes first, then a client property on the command line, then the configuration, which `connect` loads.
-    let from_options = [
-        ("group.id", options.value("group")?),
-        ("isolation.level", options.value("isolation-level")?),
-        ("auto.offset.reset", None),
-        ("enable.auto.commit", None),
-    ];
-    let from_command_line =
-        from_options.map(|(key, value)| (key, value.or(options.property(CLIENT_PROPERTY, key))));
-    call.connect().await?;
-    let [group, isolation, offset_reset, auto_commit] =
-        from_command_line.map(|(key, value)| value.or(call.property(key).map(str::to_owned)));
-
-    let default_start =
-        if offset_reset.as_deref() == Some("earliest") { StartAt::Earliest } else { StartAt::Latest };
-    let start = start.unwrap_or(default_start);
-    let isolation = match isolation.as_deref() {
-        None | Some("read_uncommitted") => IsolationLevel::ReadUncommitted,
-        Some("read_committed") => IsolationLevel::ReadCommitted,
-        Some(_) => {
-            let expected = "read_committed or read_uncommitted as the isolation level";
-            return Err(call.options.missing(expected).into());
-        }
-    };
+    let properties = connect_and_read_properties(call).await?;
+    let start = start.unwrap_or(properties.default_start);
 
     let topics = match topic {
-        Some(topic) => create_if_missing(call, &topic).await.map(|()| vec![topic])?,
-        None => matching(call, pattern.as_deref(), false).await?,
+        Some(topic) => {
+            create_if_missing(call, &topic).await?;
+            vec![topic]
+        }
+        None => {
+            let has_internal = false;
+            matching(call, pattern.as_deref(), has_internal).await?
+        }
     };
     if topics.is_empty() {
         return Err(CliError::failed("no topic matches --include").into());
     }
 
-    let consumer = ConsumerOptions { isolation, ..ConsumerOptions::default() };
+    let consumer = ConsumerOptions { isolation: properties.isolation, ..ConsumerOptions::default() };
     let mut reading = Reading {
         formatter,
         count: 0,
         limit,
-        patience,
+        idle_timeout,
         last_record: Instant::now(),
         positions: BTreeMap::new(),
     };
-    let outcome = match (group, partition) {
+    let outcome = match (properties.group, partition) {
         (Some(_), Some(_)) => {
             return Err(CliError::usage("a group and --partition exclude each other").into());
         }
         (Some(group), None) => {
             let options = GroupOptions::new(group, topics.into_iter().map(Arc::from).collect());
             let options = GroupOptions { start, to_the_end: false, consumer, ..options };
-            let commits = auto_commit.as_deref() != Some("false");
-            reading.in_group(call, options, commits).await
+            reading.in_group(call, options, properties.commits).await
         }
         (None, _) => {
             let consumer = assigned_consumer(call, &topics, partition, start, consumer).await?;
@@ -111,6 +103,39 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     };
     call.context.io.print_stderr(&format!("Processed a total of {} messages", reading.count));
     outcome
+}
+
+/// Connects, and returns the properties of the consumer.
+///
+/// An option comes first, then a client property on the command line, then the configuration. The first two must be
+/// taken before the call connects, and the configuration is loaded only then.
+async fn connect_and_read_properties(call: &mut Call) -> Result<ConsumerProperties, ScriptError> {
+    let options = &mut call.options;
+    let from_options = [
+        ("group.id", options.value("group")?),
+        ("isolation.level", options.value("isolation-level")?),
+        ("auto.offset.reset", None),
+        ("enable.auto.commit", None),
+    ];
+    let from_command_line =
+        from_options.map(|(key, value)| (key, value.or(options.property(CLIENT_PROPERTY, key))));
+
+    call.connect().await?;
+    let [group, isolation, offset_reset, auto_commit] =
+        from_command_line.map(|(key, value)| value.or(call.property(key).map(str::to_owned)));
+
+    let isolation = match isolation.as_deref() {
+        None | Some("read_uncommitted") => IsolationLevel::ReadUncommitted,
+        Some("read_committed") => IsolationLevel::ReadCommitted,
+        Some(_) => {
+            let expected = "read_committed or read_uncommitted as the isolation level";
+            return Err(call.options.missing(expected).into());
+        }
+    };
+    let default_start =
+        if offset_reset.as_deref() == Some("earliest") { StartAt::Earliest } else { StartAt::Latest };
+    let commits = auto_commit.as_deref() != Some("false");
+    Ok(ConsumerProperties { group, isolation, default_start, commits })
 }
 
 fn formatter(options: &mut ScriptOptions, is_for_terminal: bool) -> Result<Formatter, CliError> {
@@ -185,7 +210,7 @@ impl Reading {
         &self,
         event: impl Future<Output = Result<Option<T>, kr_client::Error>>,
     ) -> Result<Option<T>, CliError> {
-        Ok(match self.patience.and_then(|patience| self.last_record.checked_add(patience)) {
+        Ok(match self.idle_timeout.and_then(|idle_timeout| self.last_record.checked_add(idle_timeout)) {
             _ if self.limit == Some(self.count) => None,
             Some(deadline) => tokio::time::timeout_at(deadline, event).await.unwrap_or(Ok(None))?,
             None => event.await?,

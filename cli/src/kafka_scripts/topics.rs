@@ -183,27 +183,36 @@ fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrid
         configs.join(",")
     );
 
-    let joined_if_known = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
-    let row = |partition: &DescribedPartition| {
-        format!(
-            "\tTopic: {name}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}\tElr: {}\tLastKnownElr: {}",
-            partition.partition,
-            partition.leader.map_or_else(|| "none".to_owned(), |id| id.to_string()),
-            joined(&partition.replicas),
-            joined(&partition.isr),
-            joined_if_known(&partition.eligible_leader_replicas),
-            joined_if_known(&partition.last_known_eligible),
-        )
-    };
+    if only_overrides {
+        let is_shown = filters.is_empty() && !configs.is_empty();
+        return if is_shown { vec![summary] } else { Vec::new() };
+    }
 
+    let mut lines = Vec::new();
+    if filters.is_empty() {
+        lines.push(summary);
+    }
     let min_isr = topic.configs.iter().flatten().find(|config| config.name == "min.insync.replicas");
     let min_isr = min_isr.and_then(|config| config.value.as_ref()?.parse().ok()).unwrap_or(1);
-    let is_shown = |partition: &&DescribedPartition| {
-        !only_overrides && (filters.is_empty() || filters.iter().any(|filter| filter(partition, min_isr)))
-    };
-    let shows_summary = filters.is_empty() && !(only_overrides && configs.is_empty());
-    let summary = shows_summary.then_some(summary);
-    summary.into_iter().chain(partitions.iter().filter(is_shown).map(row)).collect()
+    for partition in partitions {
+        if filters.is_empty() || filters.iter().any(|filter| filter(partition, min_isr)) {
+            lines.push(partition_line(name, partition));
+        }
+    }
+    lines
+}
+
+fn partition_line(topic: &str, partition: &DescribedPartition) -> String {
+    let joined_if_known = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
+    format!(
+        "\tTopic: {topic}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}\tElr: {}\tLastKnownElr: {}",
+        partition.partition,
+        partition.leader.map_or_else(|| "none".to_owned(), |id| id.to_string()),
+        joined(&partition.replicas),
+        joined(&partition.isr),
+        joined_if_known(&partition.eligible_leader_replicas),
+        joined_if_known(&partition.last_known_eligible),
+    )
 }
 
 async fn alter(call: &mut Call) -> Result<(), ScriptError> {

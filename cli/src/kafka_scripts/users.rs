@@ -106,19 +106,16 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
     let credentials = edits.added.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
 
     // In ZooKeeper mode, a broker's container can create users before it starts the broker.
-    let is_broker_container = call
-        .context
-        .environment
-        .variables()
-        .any(|(name, _)| name.starts_with("KAFKA_") && name.ends_with("_LISTENERS"));
-    let is_running =
-        root(&call.context).is_ok_and(|root| ClusterDir::all(&root).iter().any(ClusterDir::is_running));
-    if is_broker_container && !is_running && edits.deleted.is_empty() && call.options.flag("zookeeper") {
+    let only_creates = edits.deleted.is_empty();
+    if is_unstarted_broker_container(call) && only_creates && call.options.flag("zookeeper") {
         call.options.finish()?;
         call.context.note("the user is created when this container starts a new cluster");
-        return Ok(edit_format(&call.context, |format| {
-            credentials.iter().for_each(|fields| format.add(fields.credential(fields.hash)))
-        })?);
+        edit_format(&call.context, |format| {
+            for fields in &credentials {
+                format.add(fields.credential(fields.hash));
+            }
+        })?;
+        return Ok(());
     }
 
     call.connect().await?;
@@ -135,6 +132,18 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
         call.change(&["user", "delete", "--yes", "--unsafe", "--mechanism", &mechanism, "--", name]).await?;
     }
     Ok(())
+}
+
+/// Returns true if the environment configures the listeners of a broker, and no cluster runs here yet.
+fn is_unstarted_broker_container(call: &Call) -> bool {
+    let is_broker_container = call
+        .context
+        .environment
+        .variables()
+        .any(|(name, _)| name.starts_with("KAFKA_") && name.ends_with("_LISTENERS"));
+    let is_running =
+        root(&call.context).is_ok_and(|root| ClusterDir::all(&root).iter().any(ClusterDir::is_running));
+    is_broker_container && !is_running
 }
 
 /// Prints the quotas and the credentials of users or clients.
