@@ -146,31 +146,8 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 
 /// Runs a parsed command in its own runtime and reports its error, if any.
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
-    let verbosity = context.global.verbose;
     context.rights = rights::Rights::of(matches);
-
-    let outcome = context
-        .environment
-        .new_runtime()
-        .map_err(|error| CliError::internal("cannot start the runtime").caused_by(error))
-        .and_then(|runtime| {
-            let _subscriber = tracing::subscriber::set_default(listener(verbosity));
-            let outcome = runtime.block_on(async {
-                commands::dev::warn_of_unused_options(&args::innermost(matches).0, &mut context);
-                if let Some(interval) = watch_option::interval(matches) {
-                    return watch::run(matches, interval, &mut context).await;
-                }
-                context.needs = needs::of(matches);
-                let outcome = commands::run(command, &mut context).await;
-                suggest::names(outcome, &mut context).await
-            });
-            // Without this, a blocked read of standard input would keep the process alive.
-            runtime.shutdown_background();
-            outcome
-        })
-        .and_then(|exit| context.io.flush().map(|()| exit));
-
-    match outcome {
+    match run_in_new_runtime(command, matches, &mut context) {
         Ok(exit) => exit,
         Err(error) => {
             if !context.has_shown {
@@ -180,6 +157,36 @@ fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Ex
             context.report_error(&error)
         }
     }
+}
+
+/// Runs a command once, or repeatedly with `--watch`, and flushes its output.
+fn run_in_new_runtime(
+    command: Command,
+    matches: &ArgMatches,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let runtime = context
+        .environment
+        .new_runtime()
+        .map_err(|error| CliError::internal("cannot start the runtime").caused_by(error))?;
+
+    let subscriber = tracing::subscriber::set_default(listener(context.global.verbose));
+    let outcome = runtime.block_on(async {
+        commands::dev::warn_of_unused_options(&args::innermost(matches).0, context);
+        if let Some(interval) = watch_option::interval(matches) {
+            return watch::run(matches, interval, context).await;
+        }
+        context.needs = needs::of(matches);
+        let outcome = commands::run(command, context).await;
+        suggest::names(outcome, context).await
+    });
+    // Without this, a blocked read of standard input would keep the process alive.
+    runtime.shutdown_background();
+    drop(subscriber);
+
+    let exit = outcome?;
+    context.io.flush()?;
+    Ok(exit)
 }
 
 /// Prints a JSON document with the error if the user requested JSON, so that scripts always get a document.

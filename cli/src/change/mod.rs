@@ -287,38 +287,52 @@ fn record_result(
     reported: Outcome,
     failed: &mut [Failure],
 ) -> Result<(), CliError> {
-    let mut entry = context.open_change.take();
-    // Undo data of the parts that were completed.
-    let so_far = entry.as_mut().and_then(|entry| entry.so_far.take());
-    let (outcome, failures, undo) = match &sent {
-        Ok(undo) => {
-            let failures = failed.iter().map(|failure| failure.message.clone()).collect();
-            let outcome = match reported {
-                Outcome::Done if undo.as_ref().is_some_and(UndoData::shows_no_effect) => Outcome::Unchanged,
-                outcome => outcome,
-            };
-            (outcome, failures, undo.clone().or(so_far))
-        }
-        // An interrupted change may have been made partly.
-        Err(error) if is_unknown(error) || error.kind == Kind::Interrupted => {
-            (Outcome::Unknown, vec![with_causes(error)], so_far)
-        }
-        Err(error) => {
-            let outcome = if so_far.is_some() { Outcome::Partly } else { Outcome::Failed };
-            (outcome, vec![with_causes(error)], so_far)
-        }
-    };
-
-    if let Some(entry) = entry {
-        let is_complete = matches!(outcome, Outcome::Done | Outcome::Unchanged);
+    if let Some(mut entry) = context.open_change.take() {
+        let end = change_end(&sent, reported, failed, entry.so_far.take());
+        let is_complete = matches!(end.outcome, Outcome::Done | Outcome::Unchanged);
         let undone = if is_complete { undone } else { None };
-        entry.close(context, ChangeEnd { at: Timestamp::now().to_string(), outcome, failures, undo }, undone);
+        entry.close(context, end, undone);
     }
 
     for failure in failed.iter_mut().filter(|failure| failure.is_unknown_outcome()) {
         failure.hint = Some(UNKNOWN_OUTCOME.to_owned());
     }
-    sent.map(drop).map_err(|error| if is_unknown(&error) { error.hint(UNKNOWN_OUTCOME) } else { error })
+    match sent {
+        Ok(_) => Ok(()),
+        Err(error) if is_unknown(&error) => Err(error.hint(UNKNOWN_OUTCOME)),
+        Err(error) => Err(error),
+    }
+}
+
+/// Describes the end of a change for the journal. `partial_undo` is the undo data of the parts that were completed.
+fn change_end(
+    sent: &Result<Option<UndoData>, CliError>,
+    reported: Outcome,
+    failed: &[Failure],
+    partial_undo: Option<UndoData>,
+) -> ChangeEnd {
+    let at = Timestamp::now().to_string();
+    match sent {
+        Ok(undo) => {
+            let outcome = match reported {
+                Outcome::Done if undo.as_ref().is_some_and(UndoData::shows_no_effect) => Outcome::Unchanged,
+                outcome => outcome,
+            };
+            let failures = failed.iter().map(|failure| failure.message.clone()).collect();
+            ChangeEnd { at, outcome, failures, undo: undo.clone().or(partial_undo) }
+        }
+        Err(error) => {
+            // An interrupted change may have been made partly.
+            let outcome = if is_unknown(error) || error.kind == Kind::Interrupted {
+                Outcome::Unknown
+            } else if partial_undo.is_some() {
+                Outcome::Partly
+            } else {
+                Outcome::Failed
+            };
+            ChangeEnd { at, outcome, failures: vec![with_causes(error)], undo: partial_undo }
+        }
+    }
 }
 
 /// Change that was permitted.
@@ -463,13 +477,30 @@ fn ask_if_required(
     service: Option<&str>,
 ) -> Result<(), CliError> {
     let is_protected = context.config.safety.protects(&review.operations);
+    // The name of a protected target must be typed, and `--yes` in a script does not replace that.
+    if is_protected && !context.io.is_interactive() {
+        let message = format!(
+            "did not {}: the context protects this operation, and --yes does not override that",
+            review.action
+        );
+        return Err(CliError::new(Kind::Refused, message)
+            .hint("run it at a terminal, or select a context that does not protect it"));
+    }
+
+    let is_risky = match review.risk {
+        Risk::Routine => false,
+        Risk::Careful => context.io.is_interactive(),
+        Risk::Lossy => true,
+    };
+    if !is_risky && !is_protected {
+        return Ok(());
+    }
+
     let must_type_name = is_protected || context.config.safety.type_name;
     let name_to_type = must_type_name.then(|| match review.targets.as_slice() {
         [only_target] => only_target.clone(),
         _ => context.config.context_name().unwrap_or("yes").to_owned(),
     });
-
-    let risk = if is_protected { Risk::Lossy } else { review.risk };
     let question = Question {
         action: &review.action,
         effects: &review.effects,
@@ -477,19 +508,6 @@ fn ask_if_required(
         type_to_agree: name_to_type.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };
-
-    match risk {
-        Risk::Routine => Ok(()),
-        Risk::Careful if !context.io.is_interactive() => Ok(()),
-        // The name of a protected target must be typed, and `--yes` in a script does not replace that.
-        _ if is_protected && !context.io.is_interactive() => {
-            let message = format!(
-                "did not {}: the context protects this operation, and --yes does not override that",
-                review.action
-            );
-            Err(CliError::new(Kind::Refused, message)
-                .hint("run it at a terminal, or select a context that does not protect it"))
-        }
-        _ => confirm_for(service, context, &question, change.confirm.yes && !is_protected),
-    }
+    let is_confirmed_by_option = change.confirm.yes && !is_protected;
+    confirm_for(service, context, &question, is_confirmed_by_option)
 }

@@ -112,28 +112,24 @@ impl TypedValueParser for FormatArgParser {
             return Err(clap::Error::raw(clap::error::ErrorKind::InvalidValue, why).with_cmd(command));
         }
 
-        let with_text = value.to_str().and_then(|value| value.split_once('=')).and_then(|(form, text)| {
-            let format = match form {
-                "jsonpath" => Format::JsonPath,
-                "template" => Format::Template,
-                _ => return None,
-            };
-            Some(FormatArg { format, text: text.to_owned() })
-        });
-
-        match with_text {
-            Some(form) if !form.text.is_empty() => {
-                match form.exceeded_limit() {
-                    Some(why) => Err(clap::Error::raw(clap::error::ErrorKind::ValueValidation, why + "\n")
-                        .with_cmd(command)),
-                    None => Ok(form),
-                }
+        let with_text = match value.to_str().and_then(|value| value.split_once('=')) {
+            Some((_, "")) => None,
+            Some(("jsonpath", text)) => Some(FormatArg { format: Format::JsonPath, text: text.to_owned() }),
+            Some(("template", text)) => Some(FormatArg { format: Format::Template, text: text.to_owned() }),
+            _ => None,
+        };
+        if let Some(parsed) = with_text {
+            if let Some(why) = parsed.exceeded_limit() {
+                return Err(
+                    clap::Error::raw(clap::error::ErrorKind::ValueValidation, why + "\n").with_cmd(command)
+                );
             }
-            // Plain formats, and clap's own error for everything else.
-            _ => EnumValueParser::<Format>::new()
-                .parse_ref(command, arg, value)
-                .map(|format| FormatArg { format, text: String::new() }),
+            return Ok(parsed);
         }
+
+        // Plain formats, and clap's own error for everything else.
+        let format = EnumValueParser::<Format>::new().parse_ref(command, arg, value)?;
+        Ok(FormatArg { format, text: String::new() })
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {

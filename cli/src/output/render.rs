@@ -37,6 +37,11 @@ pub(crate) fn render(
     destination: Destination<'_>,
 ) -> Result<Vec<u8>, CliError> {
     let view = &sort::with_whole_heading(report.items, view)?;
+    let document_value = || {
+        let items = arranged(report.items, view)?.items;
+        json::value(&report, &items, destination.context).map_err(CliError::json)
+    };
+
     match view.format {
         Format::Table | Format::Wide => page(report, view, destination).map(String::into_bytes),
         Format::Name => Ok(name_lines(report.items, view)?.into_bytes()),
@@ -45,6 +50,10 @@ pub(crate) fn render(
             let bulk = report.items.bulk_document(&report, destination.context);
             bulk.unwrap_or_else(|| json::document(&report, report.items, destination.context))
                 .map_err(CliError::json)
+        }
+        Format::Json => {
+            let items = arranged(report.items, view)?.items;
+            json::document(&report, &items, destination.context).map_err(CliError::json)
         }
         Format::Jsonl => {
             let fields = arranged(report.items, view)?;
@@ -61,17 +70,8 @@ pub(crate) fn render(
         }
         Format::Prometheus => Err(CliError::usage("-o prometheus does not work with these options")),
         Format::Template => template(&arranged(report.items, view)?, &view.text),
-        Format::Json | Format::Yaml | Format::JsonPath => {
-            let items = arranged(report.items, view)?.items;
-            if view.format == Format::Json {
-                return json::document(&report, &items, destination.context).map_err(CliError::json);
-            }
-            let document = json::value(&report, &items, destination.context).map_err(CliError::json)?;
-            match view.format {
-                Format::Yaml => Ok(yaml::to_string(&document, Layout::Output).into_bytes()),
-                _ => path(&document, &view.text),
-            }
-        }
+        Format::Yaml => Ok(yaml::to_string(&document_value()?, Layout::Output).into_bytes()),
+        Format::JsonPath => path(&document_value()?, &view.text),
     }
 }
 

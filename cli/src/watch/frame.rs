@@ -30,9 +30,6 @@ impl Screen {
     /// Returns the text that draws a new run over the previous one, with changed lines marked. Remembers the run for
     /// the next comparison.
     pub(super) fn draw(&mut self, title: &str, text: &str, size: Option<Size>, coloured: bool) -> String {
-        const CLEAR_REST_OF_LINE: &str = "\u{1b}[K";
-        const CLEAR_REST_OF_SCREEN: &str = "\u{1b}[J";
-
         let size = size.unwrap_or(Size { rows: 24, columns: 80 });
         let lines: Vec<&str> = text.lines().collect();
         let mut rows = vec![format!("{SAME}{title}")];
@@ -48,10 +45,23 @@ impl Screen {
         // The cursor needs its own row below the output.
         let rows_max = usize::from(size.rows).saturating_sub(1).max(2);
         if rows.len() > rows_max {
-            let hidden = rows.len() - (rows_max - 1);
-            rows.truncate(rows_max - 1);
+            // The last row is needed for the number of hidden lines.
+            let kept = rows_max - 1;
+            let hidden = rows.len() - kept;
+            rows.truncate(kept);
             rows.push(format!("{SAME}… {hidden} more lines"));
         }
+
+        let frame = self.overwrite(&rows, size);
+        self.drawn = rows.len();
+        self.last = Some(lines.iter().map(|line| strip_ansi_codes(line).into_owned()).collect());
+        frame
+    }
+
+    /// Returns the text that replaces the drawn rows by these, each cut to the width of the terminal.
+    fn overwrite(&self, rows: &[String], size: Size) -> String {
+        const CLEAR_REST_OF_LINE: &str = "\u{1b}[K";
+        const CLEAR_REST_OF_SCREEN: &str = "\u{1b}[J";
 
         let mut frame = String::new();
         if self.drawn > 0 {
@@ -59,15 +69,12 @@ impl Screen {
             frame.push_str(&cursor_up);
         }
         frame.push('\r');
-        for row in &rows {
+        for row in rows {
             frame.push_str(&truncate_str(row, usize::from(size.columns), "…"));
             frame.push_str(CLEAR_REST_OF_LINE);
             frame.push('\n');
         }
         frame.push_str(CLEAR_REST_OF_SCREEN);
-
-        self.drawn = rows.len();
-        self.last = Some(lines.iter().map(|line| strip_ansi_codes(line).into_owned()).collect());
         frame
     }
 }
@@ -77,9 +84,6 @@ impl Screen {
 /// The line is compared with an equal line of the previous run or, if there is none, with one that has the same first
 /// cell. `unmatched` has the lines of the previous run, and loses the one that is used.
 fn marked(line: &str, unmatched: &mut [Option<&String>], coloured: bool) -> String {
-    const REVERSE_ON: &str = "\u{1b}[7m";
-    const REVERSE_OFF: &str = "\u{1b}[27m";
-
     let bare = strip_ansi_codes(line);
     let same = unmatched.iter_mut().find(|old| old.is_some_and(|old| *old == bare));
     if let Some(old) = same {
@@ -102,14 +106,10 @@ fn marked(line: &str, unmatched: &mut [Option<&String>], coloured: bool) -> Stri
     let mut shown = CHANGED.to_owned();
     for (index, cell) in new_cells.iter().enumerate() {
         let is_same = old_cells.get(index).is_some_and(|old| old.trim() == cell.trim());
-        let text = cell.trim();
-        if is_same || text.is_empty() {
+        if is_same || cell.trim().is_empty() {
             shown.push_str(cell);
         } else {
-            // The padding around the text is not reversed.
-            let begin = cell.len() - cell.trim_start().len();
-            let end = begin + text.len();
-            shown.push_str(&format!("{}{REVERSE_ON}{text}{REVERSE_OFF}{}", &cell[..begin], &cell[end..]));
+            shown.push_str(&in_reverse(cell));
         }
     }
     debug_assert_eq!(
@@ -118,6 +118,17 @@ fn marked(line: &str, unmatched: &mut [Option<&String>], coloured: bool) -> Stri
         "marks have no width"
     );
     shown
+}
+
+/// Shows the text of a cell in reverse, but not the padding around it.
+fn in_reverse(cell: &str) -> String {
+    const REVERSE_ON: &str = "\u{1b}[7m";
+    const REVERSE_OFF: &str = "\u{1b}[27m";
+
+    let text = cell.trim();
+    let begin = cell.len() - cell.trim_start().len();
+    let end = begin + text.len();
+    format!("{}{REVERSE_ON}{text}{REVERSE_OFF}{}", &cell[..begin], &cell[end..])
 }
 
 /// Returns the cells of a line, each with the blanks before it. Cells are separated by at least two blanks.

@@ -60,16 +60,7 @@ fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, Cli
     let mut incomplete = Vec::new();
     let mut total_bytes = 0;
     for path in paths.iter().map(AsRef::<Path>::as_ref) {
-        let unreadable = |error| CliError::usage(format!("cannot read {}", path.display())).caused_by(error);
-        let folder = if path.is_dir() {
-            Folder::read(path).map_err(unreadable)?
-        } else {
-            Folder { files: vec![path.into()], incomplete: Vec::new() }
-        };
-        if folder.files.is_empty() {
-            return Err(CliError::usage(format!("{} contains no .yaml, .yml or .json file", path.display()))
-                .hint("`kr export` writes a cluster file, also from a cluster that Terraform or another tool manages"));
-        }
+        let folder = list_files(path)?;
         incomplete.extend(folder.incomplete);
 
         for name in folder.files.iter().map(|file| file.to_string_lossy()) {
@@ -89,15 +80,37 @@ fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, Cli
     let mut loaded = kr_ops::manifest::read(sources).map_err(|errors| report(errors, context))?;
     loaded.incomplete.extend(incomplete);
 
-    let users = loaded.manifest.users.iter().flatten();
-    let with_literal_password = users
-        .filter(|(_, user)| user.password.as_deref().is_some_and(|p| SecretReference::parse(p).is_none()));
-    let errors: Vec<FileError> = with_literal_password
-        .filter_map(|(name, _)| loaded.origins.get(&Object::User(name.clone())))
-        .map(|origin| origin.key("password").error("a password must be a reference to a secret"))
-        .map(|error| error.hint("use env:NAME, file:PATH, cmd:COMMAND or keyring:SERVICE/USER"))
-        .collect();
+    let errors = plain_password_errors(&loaded);
     if errors.is_empty() { Ok(loaded) } else { Err(report(errors, context)) }
+}
+
+/// Returns the cluster files in a folder, or else the path itself. A folder without any is an error.
+fn list_files(path: &Path) -> Result<Folder, CliError> {
+    let unreadable = |error| CliError::usage(format!("cannot read {}", path.display())).caused_by(error);
+    let folder = if path.is_dir() {
+        Folder::read(path).map_err(unreadable)?
+    } else {
+        Folder { files: vec![path.into()], incomplete: Vec::new() }
+    };
+    if folder.files.is_empty() {
+        return Err(CliError::usage(format!("{} contains no .yaml, .yml or .json file", path.display()))
+                .hint("`kr export` writes a cluster file, also from a cluster that Terraform or another tool manages"));
+    }
+    Ok(folder)
+}
+
+/// Returns an error for each user whose password is not a reference to a secret.
+fn plain_password_errors(loaded: &Loaded) -> Vec<FileError> {
+    let mut errors = Vec::new();
+    for (name, user) in loaded.manifest.users.iter().flatten() {
+        let is_plain =
+            user.password.as_deref().is_some_and(|password| SecretReference::parse(password).is_none());
+        if is_plain && let Some(origin) = loaded.origins.get(&Object::User(name.clone())) {
+            let error = origin.key("password").error("a password must be a reference to a secret");
+            errors.push(error.hint("use env:NAME, file:PATH, cmd:COMMAND or keyring:SERVICE/USER"));
+        }
+    }
+    errors
 }
 
 /// Names the parts of the files that are not used.
@@ -139,6 +152,29 @@ pub fn load_sections(
     loaded.skip_internal_topics();
     print_omissions(&loaded, context);
 
+    keep_sections(&mut loaded, is_selected)?;
+
+    let manifest = &loaded.manifest;
+    if prunes && manifest.scope.included.is_empty() {
+        return Err(CliError::usage("--prune deletes only inside a scope, and the files declare none")
+            .hint("add one, such as `scope: {topics: [billing.*]}`"));
+    }
+    for section in manifest.scope.included.keys().filter(|section| !manifest.has(**section)) {
+        let name = section.name();
+        let text = format!(
+            "{name} have a scope but no list, so they are not managed; an empty list is `{name}: []`"
+        );
+        if prunes { context.warn(&format!("warning: {text}")) } else { context.note(&text) }
+    }
+
+    if !manifest.records.is_empty() || !manifest.offsets.is_empty() {
+        context.note("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
+    }
+    Ok(loaded)
+}
+
+/// Removes the sections that are not selected. Fails if the files have none of the others.
+fn keep_sections(loaded: &mut Loaded, is_selected: impl Fn(Section) -> bool) -> Result<(), CliError> {
     // Strimzi users that need nothing in the cluster are not in the manifest, but still count as a section of users.
     let has_unmanaged_users =
         !loaded.certificate_users.is_empty() || loaded.manifest.scope.unmanaged.contains_key(&Section::Users);
@@ -161,23 +197,7 @@ pub fn load_sections(
         ))
         .hint("`kr export` prints a cluster file to start from"));
     }
-
-    if prunes && manifest.scope.included.is_empty() {
-        return Err(CliError::usage("--prune deletes only inside a scope, and the files declare none")
-            .hint("add one, such as `scope: {topics: [billing.*]}`"));
-    }
-    for section in manifest.scope.included.keys().filter(|section| !manifest.has(**section)) {
-        let name = section.name();
-        let text = format!(
-            "{name} have a scope but no list, so they are not managed; an empty list is `{name}: []`"
-        );
-        if prunes { context.warn(&format!("warning: {text}")) } else { context.note(&text) }
-    }
-
-    if !manifest.records.is_empty() || !manifest.offsets.is_empty() {
-        context.note("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
-    }
-    Ok(loaded)
+    Ok(())
 }
 
 /// Lists the first few names, and counts the others.

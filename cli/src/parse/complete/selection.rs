@@ -27,32 +27,41 @@ pub(super) fn finished_words(
 ) -> Vec<String> {
     let [program, finished @ .., _] = words else { return Vec::new() };
     let SplitLine { command, leading, path, between, rest } = SplitLine::of(root, finished);
+    let before_command = [leading, between].concat();
     let words_of_variable =
         |name| environment.var(name).map(|text| TypedLine::parse(text).into_words()).unwrap_or_default();
-    let later = [later, &words_of_variable(REST)].concat();
-    // Words after `--` are no options.
-    let later = later.split(|word| word == "--").next().unwrap_or_default();
+    let after_cursor = [later, &words_of_variable(REST)].concat();
+    let mut added_options = global_and_name_options(root, command, &after_cursor);
 
-    let option = |word: &str| option_in(command, word).or_else(|| option_in(root, word));
-    let leading = [leading, between].concat();
-    let mut options = Vec::new();
-    for (at, word) in later.iter().enumerate() {
-        let Some((arg, word_count)) = option(word) else { continue };
-        if arg.is_global_set() || arg.get_long() == Some("name") {
-            options.extend_from_slice(later.get(at..at + word_count).unwrap_or_default());
-        }
-    }
-
-    let selects_cluster =
-        |word: &String| option(word).is_some_and(|(arg, _)| matches!(arg.get_short(), Some('b' | 'c')));
-    if !leading.iter().chain(&options).chain(&rest).any(selects_cluster) {
+    let selects_cluster = |word: &String| {
+        let option = option_in(command, word).or_else(|| option_in(root, word));
+        option.is_some_and(|(arg, _)| matches!(arg.get_short(), Some('b' | 'c')))
+    };
+    if !before_command.iter().chain(&added_options).chain(&rest).any(selects_cluster) {
         // An assignment before the program, as in `KR_CONTEXT=prod kr`, may select the cluster instead.
-        options.extend(assigned_selection(&words_of_variable(LINE), program).into_iter().flatten());
+        added_options.extend(assigned_selection(&words_of_variable(LINE), program).into_iter().flatten());
     }
 
     // A global option can have an alias that the command uses for something else, so it stays before the command.
-    let line = [vec![program.clone()], leading, path, options, rest].concat();
+    let line = [vec![program.clone()], before_command, path, added_options, rest].concat();
     line.into_iter().map(|word| expanded(&word, environment).unwrap_or(word)).collect()
+}
+
+/// Returns the global options and `--name` among these words, with their values.
+fn global_and_name_options(root: &Command, command: &Command, words: &[String]) -> Vec<String> {
+    // Words after `--` are no options.
+    let words = words.split(|word| word == "--").next().unwrap_or_default();
+
+    let mut options = Vec::new();
+    for (at, word) in words.iter().enumerate() {
+        let Some((arg, word_count)) = option_in(command, word).or_else(|| option_in(root, word)) else {
+            continue;
+        };
+        if arg.is_global_set() || arg.get_long() == Some("name") {
+            options.extend_from_slice(words.get(at..at + word_count).unwrap_or_default());
+        }
+    }
+    options
 }
 
 /// Returns the option for a line such as `KR_CONTEXT=prod kr`. Bash does not pass this part of a line to completions.

@@ -62,36 +62,43 @@ impl Guess {
         for step in 0..STEPS_MAX {
             let Some(words) = pending.pop_front() else { break };
             let mut line = SplitLine::of(root, &words);
+            // Global options before the command are kept as they are. Later ones are rewritten with the other words.
             let leading = line.leading.clone();
             line.rest.append(&mut line.between);
-            let command_words = [&line.path[..], &line.rest].concat();
-            let (pattern, rewritten) = rules::apply(&command_words).unzip();
-            guess.patterns.extend(pattern);
-
-            let next = match rewritten {
-                Some(Rewritten::Lines(lines)) => lines,
-                Some(Rewritten::Advice(advice)) => {
+            let rewritten = match guess.rewrite(root, &line) {
+                Rewritten::Lines(lines) => lines,
+                Rewritten::Advice(advice) => {
                     guess.notes.push(advice.to_owned());
                     continue;
                 }
-                None => match scripts::translate_flag(root, &line, &mut guess.notes) {
-                    Some(words) => vec![words],
-                    None if line.rest == ["--help"] => Vec::new(),
-                    None if line.command.has_subcommands() => search::commands(root, &line),
-                    None => Vec::from_iter(search::arguments(root, &line)),
-                },
             };
 
-            if next.is_empty() {
+            if rewritten.is_empty() {
                 guess.fallback = scripts::explain_flag(root, &line).unwrap_or_else(|| help_hint(&line));
                 // The first candidate is the typed line itself, which is no suggestion.
                 if step > 0 {
                     guess.add(line, tool, typed);
                 }
             }
-            pending.extend(next.into_iter().map(|words| [leading.clone(), words].concat()));
+            pending.extend(rewritten.into_iter().map(|words| [leading.clone(), words].concat()));
         }
         guess
+    }
+
+    /// Rewrites a line once: by a rule, else by the flags of Kafka's scripts, else by a search in the command tree.
+    fn rewrite(&mut self, root: &Command, line: &SplitLine<'_>) -> Rewritten {
+        let words = [&line.path[..], &line.rest].concat();
+        if let Some((pattern, rewritten)) = rules::apply(&words) {
+            self.patterns.push(pattern);
+            return rewritten;
+        }
+
+        Rewritten::Lines(match scripts::translate_flag(root, line, &mut self.notes) {
+            Some(words) => vec![words],
+            None if line.rest == ["--help"] => Vec::new(),
+            None if line.command.has_subcommands() => search::commands(root, line),
+            None => Vec::from_iter(search::arguments(root, line)),
+        })
     }
 
     /// Adds a translation if it parses, or lacks only arguments.

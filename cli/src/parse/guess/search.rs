@@ -35,19 +35,24 @@ const NOUNS_OF_NODES: [&str; 8] =
 /// Returns the lines that may be meant by one that ends at a noun. They start with their command.
 pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>> {
     let SplitLine { command, path, rest, .. } = line;
-    let below_path = |start: &str, rest: &[String]| vec![[path, &words(start)[..], rest].concat()];
     let has_verb = |verb: &&str| command.find_subcommand(verb).is_some();
     let Some((word, after)) = rest.split_first().filter(|(word, _)| !word.starts_with('-')) else {
         // The verb is missing, so one that only reads is assumed.
         let default_verb = ["list", "status", "info"].into_iter().find(has_verb);
-        return default_verb.map(|verb| below_path(verb, rest)).unwrap_or_default();
+        return Vec::from_iter(default_verb.map(|verb| join_line(path, verb, rest)));
     };
 
     // The word may be one of Kafka's scripts, a synonym of a verb, or `help`.
-    let synonyms = SYNONYMS.iter().filter(|verbs| verbs.contains(&word.as_str())).copied().flatten().copied();
-    let script = if path.is_empty() { scripts::command_of(word) } else { None };
-    if let Some(name) = script.or(synonyms.clone().find(has_verb)).or((word == "help").then_some("--help")) {
-        return below_path(name, after);
+    if path.is_empty()
+        && let Some(name) = scripts::command_of(word)
+    {
+        return vec![join_line(path, name, after)];
+    }
+    if let Some(verb) = synonyms_of(word).find(has_verb) {
+        return vec![join_line(path, verb, after)];
+    }
+    if word == "help" {
+        return vec![join_line(path, "--help", after)];
     }
 
     // The verb may come before the noun, as in kubectl.
@@ -56,40 +61,63 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>>
     {
         return vec![swapped];
     }
-    // rpk has many nouns below `cluster`.
+    // rpk has many nouns below `cluster` that are at the top level here.
     if path == &["cluster"] && root.find_subcommand(word).is_some() {
         return vec![rest.clone()];
     }
 
     // The word may name a command further down in the tree.
-    let below = named_below(command, word);
-    // In `kr stop broker 2`, the second word is a noun, which a verb of `kr dev` would take for a node.
-    let has_noun = after.first().is_some_and(|word| NOUNS_OF_NODES.contains(&word.as_str()));
-    if has_noun && below.iter().any(|found| found.starts_with(" dev ")) {
-        let swapped = [&after[..1], &rest[..1], &after[1..]].concat();
-        let is_whole_cluster = ["cluster", "container"].contains(&swapped[0].as_str());
-        return if is_whole_cluster { vec![swapped] } else { Vec::new() };
-    }
-    if !below.is_empty() {
-        return below.iter().flat_map(|found| below_path(found, after)).collect();
+    let nested = named_below(command, word);
+    if !nested.is_empty() {
+        return lines_of_nested(path, &nested, word, after);
     }
 
     let names = command.get_subcommands().filter(|inner| !inner.is_hide_set()).map(Command::get_name);
-    let typos: Vec<&str> = names.filter(|name| is_typo(word, name)).collect();
-    if !typos.is_empty() {
-        return typos.iter().flat_map(|name| below_path(name, after)).collect();
+    let similar_names: Vec<&str> = names.filter(|name| is_typo(word, name)).collect();
+    if !similar_names.is_empty() {
+        return similar_names.iter().map(|name| join_line(path, name, after)).collect();
     }
 
-    // Some nouns have a default command, as in `kr offsets orders`.
-    let Some((noun, default_command)) = BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" ")) else {
-        return Vec::new();
-    };
-    if noun.ends_with(" config") && rest.iter().any(|word| is_pair(word)) {
-        return below_path("set", rest);
+    Vec::from_iter(with_default_command(path, rest))
+}
+
+/// Returns the words of a noun's path, of a command below it, and of the arguments.
+fn join_line(path: &[String], command: &str, arguments: &[String]) -> Vec<String> {
+    [path, &words(command)[..], arguments].concat()
+}
+
+/// Returns the verbs with the same meaning as a word, including itself. There are none for an unknown word.
+fn synonyms_of(word: &str) -> impl Iterator<Item = &'static str> {
+    SYNONYMS.into_iter().filter(move |verbs| verbs.contains(&word)).flatten().copied()
+}
+
+/// Returns a line for each of the `nested` commands below `path` that `word` names.
+fn lines_of_nested(path: &[String], nested: &[String], word: &str, after: &[String]) -> Vec<Vec<String>> {
+    // In `kr stop broker 2`, the second word is a noun, which a verb of `kr dev` would take for a node.
+    let is_dev_verb = nested.iter().any(|command| command.starts_with(" dev "));
+    if is_dev_verb
+        && let [noun, operands @ ..] = after
+        && NOUNS_OF_NODES.contains(&noun.as_str())
+    {
+        let is_whole_cluster = ["cluster", "container"].contains(&noun.as_str());
+        let noun_then_verb = [&[noun.clone(), word.to_owned()], operands].concat();
+        return if is_whole_cluster { vec![noun_then_verb] } else { Vec::new() };
     }
-    let is_verb = synonyms.count() > 0;
+    nested.iter().map(|command| join_line(path, command, after)).collect()
+}
+
+/// Inserts the default command of a noun, if it has one, as in `kr offsets orders`. It replaces a common verb
+/// that the noun lacks.
+fn with_default_command(path: &[String], rest: &[String]) -> Option<Vec<String>> {
+    let (noun, default_command) = BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" "))?;
+    if noun.ends_with(" config") && rest.iter().any(|word| is_pair(word)) {
+        return Some(join_line(path, "set", rest));
+    }
+
+    let (word, after) = rest.split_first()?;
+    let is_verb = synonyms_of(word).next().is_some();
     let operands = if is_verb { after } else { rest };
-    vec![[&words(default_command)[..], operands].concat()]
+    Some([&words(default_command)[..], operands].concat())
 }
 
 /// Returns true for `KEY=VALUE`.
