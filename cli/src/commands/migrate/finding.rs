@@ -147,20 +147,19 @@ impl Item for Finding {
     const KIND: &'static str = "kr.migrate.check/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        let mut fixes: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        let mut shown = FindingRow::merge(items.iter().filter(|finding| finding.waived.is_none()));
-        // Only the first rows of each check are shown, but all of them are counted and contribute their fix.
-        shown.retain(|FindingRow { first, .. }| {
-            fixes.entry((first.check, first.title)).or_default().insert(first.fix);
-            let count = counts.entry(first.check).or_default();
+        let rows = FindingRow::merge(items.iter().filter(|finding| finding.waived.is_none()));
+        let mut rows_per_check: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut shown = Vec::new();
+        for row in &rows {
+            let count = rows_per_check.entry(row.first.check).or_default();
             *count += 1;
-            *count <= SHOWN
-        });
+            if *count <= SHOWN {
+                shown.push(row);
+            }
+        }
 
-        let has_problems = shown.iter().any(|row| row.first.severity > Severity::Information);
         let table = Table::of_items(
-            &shown,
+            shown.iter().copied(),
             &[
                 ("CHECK", |row| Cell::text(row.first.check)),
                 ("SEVERITY", |row| severity_cell(row.first.severity, Severity::name)),
@@ -170,9 +169,9 @@ impl Item for Finding {
             ],
         );
         page.table_or(&table, NO_PROBLEMS);
-        // Findings that are only information need no fix.
-        if !fixes.is_empty() && !has_problems {
-            fixes.clear();
+        let has_problems = shown.iter().any(|row| row.first.severity > Severity::Information);
+        let has_only_information = !shown.is_empty() && !has_problems;
+        if has_only_information {
             page.gap();
             page.line(NO_PROBLEMS);
         }
@@ -181,16 +180,12 @@ impl Item for Finding {
         if waived > 0 {
             page.line(&format!("{waived} more are accepted by waivers; show them with -o json"));
         }
-        for (check, count) in counts.iter().filter(|(_, count)| **count > SHOWN) {
+        for (check, count) in rows_per_check.iter().filter(|(_, count)| **count > SHOWN) {
             page.line(&format!("{check}: {} more; show them with -o json", count - SHOWN));
         }
 
-        if !fixes.is_empty() {
-            page.heading("What to do");
-        }
-        for ((check, title), fixes) in fixes {
-            page.line(&format!("{check}  {title}"));
-            fixes.iter().for_each(|fix| page.line(&format!("     {fix}")));
+        if has_problems {
+            write_fixes(&rows, page);
         }
     }
 
@@ -200,6 +195,20 @@ impl Item for Finding {
 }
 
 published!(Finding, "migrate check");
+
+/// Writes the distinct fixes of each check.
+fn write_fixes(rows: &[FindingRow<'_>], page: &mut Page) {
+    let mut fixes_by_check: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
+    for FindingRow { first, .. } in rows {
+        fixes_by_check.entry((first.check, first.title)).or_default().insert(first.fix);
+    }
+
+    page.heading("What to do");
+    for ((check, title), fixes) in fixes_by_check {
+        page.line(&format!("{check}  {title}"));
+        fixes.iter().for_each(|fix| page.line(&format!("     {fix}")));
+    }
+}
 
 /// Writes findings with their remedies under a heading. Writes nothing if there are none.
 pub(super) fn write_findings<'a>(

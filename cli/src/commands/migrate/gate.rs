@@ -3,7 +3,7 @@
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{Input, closes_gate};
 use kr_migrate::phase::{
-    self, Answer, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, Request, Subject, assess,
+    self, Answer, Condition, Decision, Facts, Goal, IMPOSSIBLE_AFTERWARDS, Request, Subject, assess,
 };
 use kr_text::causes::with_causes;
 
@@ -187,6 +187,49 @@ struct Gate {
     verdict: String,
 }
 
+impl Gate {
+    /// Combines a decision with the results of the checks.
+    fn of(decision: Decision, request: &Request, facts: &Facts) -> Self {
+        let goal = request.goal;
+        let is_go = decision.answer == Answer::Go;
+        let controller = facts.zookeeper.as_ref().and_then(|zookeeper| zookeeper.controller());
+        let active_controller =
+            controller.filter(|controller| controller.is_kraft()).map(|controller| controller.id);
+
+        let mut verdict = decision.verdict(request);
+        let restarts_all_controllers = is_go && goal == Goal::Final && request.subject.is_none();
+        if restarts_all_controllers && let Some(id) = active_controller {
+            verdict = format!("{verdict}, {id} last: it is the active controller");
+        }
+
+        let mut gate = Self {
+            is_go,
+            is_done: decision.answer == Answer::Done,
+            phase: goal.phase().name(),
+            conditions: decision.conditions,
+            active_controller,
+            impossible_afterwards: if goal == Goal::Final {
+                IMPOSSIBLE_AFTERWARDS.to_vec()
+            } else {
+                Vec::new()
+            },
+            findings: Vec::new(),
+            skipped: Vec::new(),
+            fail_on: request.fail_on,
+            lacks_properties: false,
+            verdict,
+        };
+        // The results of the checks count up to the last step of the goal. Errors are listed even if they close no gate.
+        if let (Some(checks), Some(last_step)) = (&facts.verdict, goal.last_step()) {
+            let min_severity = request.fail_on.min(Severity::Error);
+            gate.findings = checks.at_least(min_severity, last_step).map(Finding::from).collect();
+            gate.skipped = SkippedChecks::of(checks, last_step);
+            gate.lacks_properties = checks.lacks(Input::Properties);
+        }
+        gate
+    }
+}
+
 impl Item for Gate {
     const KIND: &'static str = "kr.migrate.gate/v1";
 
@@ -258,22 +301,7 @@ published!(
 pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, CliError> {
     let (goal, args) = command.parts();
     let request = args.request(goal)?;
-    let mut inputs = args.inputs.read_without_cluster_state(context).await?;
-    inputs.is_finalizing = goal == Goal::Final;
-
-    let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
-    // No leaders are elected during the handover, so its changes do not wait for all of ZooKeeper to be read.
-    let mut facts = match (goal, &request.subject) {
-        (Goal::Handover, Some(_)) => reader.read_phase(context).await?,
-        _ => reader.read_with_verdict(&mut inputs, context).await?,
-    };
-    // Free the memory, because the comparison reads both sides again.
-    drop(inputs);
-    let outage = reader.outage.take();
-    reader.close().await;
-    if let Some(outage) = outage {
-        return Err(outage);
-    }
+    let mut facts = read_facts(args, &request, context).await?;
 
     let assessment = assess(&facts);
     let mut decision = phase::gate(&facts, &assessment, &request);
@@ -282,40 +310,33 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
         facts.comparison = compare(args, &facts, context).await;
         decision = phase::gate(&facts, &assessment, &request);
     }
-    let is_go = decision.answer == Answer::Go;
-    let is_done = decision.answer == Answer::Done;
 
-    let controller = facts.zookeeper.as_ref().and_then(|zookeeper| zookeeper.controller());
-    let active_controller =
-        controller.filter(|controller| controller.is_kraft()).map(|controller| controller.id);
-    let mut verdict = decision.verdict(&request);
-    if is_go
-        && goal == Goal::Final
-        && request.subject.is_none()
-        && let Some(id) = active_controller
-    {
-        verdict = format!("{verdict}, {id} last: it is the active controller");
-    }
-
-    // The results of the checks count up to the last step of the goal. Errors are listed even if they close no gate.
-    let checks = facts.verdict.as_ref().zip(goal.last_step());
-    let min_severity = args.fail_on.min(Severity::Error);
-    let findings = checks.iter().flat_map(|(checks, last)| checks.at_least(min_severity, *last));
-    let gate = Gate {
-        is_go,
-        is_done,
-        phase: goal.phase().name(),
-        conditions: decision.conditions,
-        active_controller,
-        impossible_afterwards: if goal == Goal::Final { IMPOSSIBLE_AFTERWARDS.to_vec() } else { Vec::new() },
-        findings: findings.map(Finding::from).collect(),
-        skipped: checks.map(|(checks, last)| SkippedChecks::of(checks, last)).unwrap_or_default(),
-        fail_on: args.fail_on,
-        lacks_properties: checks.is_some_and(|(checks, _)| checks.lacks(Input::Properties)),
-        verdict,
-    };
+    let gate = Gate::of(decision, &request, &facts);
+    let is_open = gate.is_go || gate.is_done;
     let exit = context.show(&Report::of(vec![gate]))?;
-    Ok(if is_go || is_done { exit } else { Exit::CONDITION })
+    Ok(if is_open { exit } else { Exit::CONDITION })
+}
+
+/// Reads the state of the migration, and runs the checks. Fails if ZooKeeper does not respond.
+async fn read_facts(args: &GateArgs, request: &Request, context: &mut Context) -> Result<Facts, CliError> {
+    let mut inputs = args.inputs.read_without_cluster_state(context).await?;
+    inputs.is_finalizing = request.goal == Goal::Final;
+
+    let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
+    // No leaders are elected during the handover, so its changes do not wait for all of ZooKeeper to be read.
+    let facts = match (request.goal, &request.subject) {
+        (Goal::Handover, Some(_)) => reader.read_phase(context).await?,
+        _ => reader.read_with_verdict(&mut inputs, context).await?,
+    };
+    // Free the memory, because the comparison reads both sides again.
+    drop(inputs);
+
+    let outage = reader.outage.take();
+    reader.close().await;
+    if let Some(outage) = outage {
+        return Err(outage);
+    }
+    Ok(facts)
 }
 
 /// Compares all sides, if ZooKeeper and the metadata log can be read. Returns true if they are equal, and a summary.

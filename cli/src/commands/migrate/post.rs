@@ -9,7 +9,7 @@ use kr_migrate::convert::Settings;
 use kr_migrate::folder::of_stages;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{CleanupStep, Route, left};
-use kr_migrate::source::kafka::Mode;
+use kr_migrate::source::kafka::{KafkaNode, Mode};
 
 use super::evidence::{Evidence, EvidenceArgs};
 use super::folder::{FolderArg, Reach};
@@ -102,49 +102,56 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut properties = args.properties.read(context)?;
     let evidence = Evidence::gather(&args.evidence, context).await?;
     let nodes = request_nodes(context).await?;
-
-    // The operator now edits the files on the machines, and no longer those in the folder.
-    let running = nodes
-        .iter()
-        .filter(|node| node.mode() == Mode::Broker)
-        .filter_map(|node| Some(&node.running.as_ref()?.file));
-    for file in &args.final_files {
-        properties.push(running.clone().find(|own| own.node_id() == file.node_id()).unwrap_or(file).clone());
-    }
+    properties.extend(args.final_files.iter().map(|file| current_settings(file, &nodes).clone()));
 
     let has_no_other_input =
         !args.metadata.is_given() && properties.is_empty() && evidence.is_empty() && nodes.is_empty();
     let needs_zookeeper = args.source.has_tree() || has_no_other_input;
     // The error is kept until the log shows whether ZooKeeper may already be shut down.
-    let source = if needs_zookeeper { Some(args.source.tree(context).await) } else { None };
+    let dump_result = if needs_zookeeper { Some(args.source.tree(context).await) } else { None };
     let log = args.metadata.read_if_given(context).await?;
     let is_over = Facts { metadata_log: log.as_ref(), ..Facts::new(&settings, 0) }.is_migration_over();
-    let source = match source {
+    let dump = match dump_result {
+        Some(Ok(dump)) => Some(dump),
         Some(Err(error)) if is_over && error.kind == Kind::Unreachable => {
             context.note("note: ZooKeeper does not answer, so its leftovers are not listed");
             None
         }
-        source => source.transpose()?,
+        Some(Err(error)) => return Err(error),
+        None => None,
     };
 
-    let model = source.as_ref().map(|source| Model::read(&source.tree));
+    let model = dump.as_ref().map(|dump| Model::read(&dump.tree));
     let facts = Facts {
-        zookeeper: source.as_ref().map(|source| &source.tree).zip(model.as_ref()),
+        zookeeper: dump.as_ref().map(|dump| &dump.tree).zip(model.as_ref()),
         metadata_log: log.as_ref(),
         properties: &properties,
         nodes: &nodes,
         ..evidence.facts(&settings, Timestamp::now().as_millisecond())
     };
+    show_remaining_tasks(&facts, context)
+}
 
-    let mut rows = left(&facts);
+/// Returns the settings with which a broker runs if they are known, and otherwise its file in the folder. After the
+/// migration, the operator edits the files on the machines, and no longer those in the folder.
+fn current_settings<'a>(folder_file: &'a Properties, nodes: &'a [KafkaNode]) -> &'a Properties {
+    let brokers = nodes.iter().filter(|node| node.mode() == Mode::Broker);
+    let mut running_files = brokers.filter_map(|node| Some(&node.running.as_ref()?.file));
+    running_files.find(|file| file.node_id() == folder_file.node_id()).unwrap_or(folder_file)
+}
+
+/// Shows the remaining tasks. Unless one is a blocker, also notes the route to Kafka 4.
+fn show_remaining_tasks(facts: &Facts<'_>, context: &mut Context) -> Result<Exit, CliError> {
+    let mut rows = left(facts);
     if context.view.format.is_for_people() {
         rows = merged(rows);
     }
     rows.sort_by_key(|row| std::cmp::Reverse(row.severity));
+
     let is_unfinished = rows.first().is_some_and(|row| row.severity == Severity::Blocker);
     let exit = context.show(&Report::of(rows))?;
     if !is_unfinished {
-        note_route(&Route::of(&facts), context);
+        note_route(&Route::of(facts), context);
     }
     Ok(if is_unfinished { Exit::CONDITION } else { exit })
 }

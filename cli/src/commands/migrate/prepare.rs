@@ -157,11 +157,12 @@ fn copy_sample(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
 /// Runs `kr migrate prepare`: stores the options, writes the files of the nodes, the scripts and the brief, and shows the
 /// verdict. Exits with [`Exit::CONDITION`] unless the cluster is ready.
 pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let typed = args.inputs.folder.typed.lasting(&context.environment)?;
+    let command_line = args.inputs.folder.typed.lasting(&context.environment)?;
     let mut folder = open_folder(args, context)?;
-    let values = with_stored_options(&folder, typed);
+    let values = with_stored_options(&folder, command_line);
     let options = values.parse()?;
     select_brokers(&options.global, context)?;
+
     let zookeeper = options.inputs.read_zookeeper_if_given(context).await?;
     let model = zookeeper.as_ref().map(|(_, model)| model);
     require_same_cluster(&mut folder, model)?;
@@ -170,14 +171,9 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
     if files.is_proposed {
         context.note("note: the controllers are a proposal; use others with --voters");
     }
-    folder.stored.options = values;
-    // Later runs must not propose other controllers, nor take invented hosts for given ones.
-    if files.is_proposed && !files.has_invented_hosts {
-        folder.stored.options.set("voters", Some(&config::list(&files.voters)));
-    }
-    use_copy_of_zk_config(&mut folder, &files, context);
-    folder.save(context)?;
+    store_options(&mut folder, values, &files, context)?;
 
+    // The scripts use the options as they were just stored.
     let FolderOptions { inputs: input_args, layout, machines, .. } = folder.stored.options.parse()?;
     let runbook = RunbookArgs { layout, machines, files: folder.absolute(context).display().to_string() };
     runbook.adopt_written(&mut files)?;
@@ -188,7 +184,9 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
     }
 
     write_services(&mut folder, &planner)?;
-    let inputs = write_rollback(&mut folder, &planner, zookeeper, context).await?;
+    write_rollback(&mut folder, &planner, model, context)?;
+
+    let inputs = read_stored_inputs(&folder, zookeeper, context).await?;
     let verdict = inputs.verdict();
     let obstacle = Obstacle::of(&inputs, &verdict, Some(&planner.files));
     let plan = planner.plan(&inputs, &verdict);
@@ -199,28 +197,50 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
     folder.save(context)?;
     folder.warn_of_unmerged_files(context);
 
-    let findings = verdict.at_least(Severity::Warning, Step::Later);
     let prepared = PreparedFolder {
         folder: folder.path.display().to_string(),
         voters: config::list(&planner.files.voters),
         files: folder.stored.files.keys().cloned().collect(),
         has_begun,
         verdict: Obstacle::readiness(obstacle),
-        findings: Finding::worst_first(findings),
-        compared_brokers: inputs
-            .nodes
-            .iter()
-            .filter(|node| node.running.is_some())
-            .filter_map(|node| Some(node.id?.0))
-            .collect(),
+        findings: Finding::worst_first(verdict.at_least(Severity::Warning, Step::Later)),
+        compared_brokers: compared_brokers(&inputs),
         route: inputs.route(),
         is_sample: inputs.is_sample,
         obstacle,
     };
+    show(prepared, &inputs, context)
+}
+
+/// Stores the options in the folder, with the changes that later runs need.
+fn store_options(
+    folder: &mut Folder,
+    values: OptionValues,
+    files: &Files,
+    context: &Context,
+) -> Result<(), CliError> {
+    folder.stored.options = values;
+    // Later runs must not propose other controllers, nor take invented hosts for given ones.
+    if files.is_proposed && !files.has_invented_hosts {
+        folder.stored.options.set("voters", Some(&config::list(&files.voters)));
+    }
+    use_copy_of_zk_config(folder, files, context);
+    folder.save(context)
+}
+
+/// Returns the ids of the brokers whose running settings were read.
+fn compared_brokers(inputs: &Inputs) -> Vec<i32> {
+    let running = inputs.nodes.iter().filter(|node| node.running.is_some());
+    running.filter_map(|node| Some(node.id?.0)).collect()
+}
+
+/// Shows a prepared folder with its notes, and returns the exit code.
+fn show(prepared: PreparedFolder, inputs: &Inputs, context: &mut Context) -> Result<Exit, CliError> {
     // The verdict itself names a missing fact.
     if prepared.verdict != Readiness::Unknown {
-        note_assumptions(&inputs, context);
+        note_assumptions(inputs, context);
     }
+
     let is_ready = prepared.verdict == Readiness::Ready;
     let exit = context.show(&Report::of(vec![prepared]))?;
     if !is_ready {
@@ -277,18 +297,26 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>) -> Result<(), CliE
     unused.iter().try_for_each(|name| folder.retire(name))
 }
 
-/// Writes the script of the rollback, stores the addresses that it uses, and reads the inputs as other commands do.
-async fn write_rollback(
+/// Writes the script of the rollback, and stores the addresses that it uses.
+fn write_rollback(
     folder: &mut Folder,
     planner: &Planner<'_>,
-    zookeeper: Option<ZooKeeperData>,
-    context: &mut Context,
-) -> Result<Inputs, CliError> {
-    let cluster = planner.cluster(zookeeper.as_ref().map(|(_, model)| model));
+    model: Option<&Model>,
+    context: &Context,
+) -> Result<(), CliError> {
+    let cluster = planner.cluster(model);
     let back: Runbook = rollback(&cluster, Stage::Kraft).expect("there is a way back from dual write");
     folder.write(ROLLBACK, text::script(&back).as_bytes())?;
     folder.stored.addresses = addresses(&back.variables);
-    folder.save(context)?;
+    folder.save(context)
+}
+
+/// Reads the inputs of the folder as other commands do, but does not read ZooKeeper again.
+async fn read_stored_inputs(
+    folder: &Folder,
+    zookeeper: Option<ZooKeeperData>,
+    context: &mut Context,
+) -> Result<Inputs, CliError> {
     let resolved = folder.resolve(&OptionValues::default(), Reach::AsPrepared, context)?;
     resolved.inputs.read_besides(zookeeper, context).await
 }
@@ -330,7 +358,9 @@ fn node_files(
     let is_prepared = folder.node_files().next().is_some();
     // After the clean-up, only the absence of brokers shows that ZooKeeper is no longer used.
     let is_zookeeper_unused = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());
-    if is_prepared && (is_zookeeper_unused || has_begun(sources.as_deref().unwrap_or_default(), model)) {
+    let has_migration_begun =
+        is_prepared && (is_zookeeper_unused || has_begun(sources.as_deref().unwrap_or_default(), model));
+    if has_migration_begun {
         if let Some(name) = LAYOUT.iter().find(|name| values.get(name) != folder.stored.options.get(name)) {
             let error =
                 CliError::new(Kind::Condition, format!("cannot change --{name}: the migration has begun"));

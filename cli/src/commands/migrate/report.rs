@@ -106,14 +106,10 @@ fn groups(results: &[CheckResult]) -> impl Iterator<Item = (&'static str, Vec<&C
 /// Formats the checks as JUnit XML with a suite per category and a case per check. Findings of at least severity
 /// `fail_on` are failures, others are text. Checks without their input are skipped.
 pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
-    let fails = |result: &CheckResult| {
-        result.findings.iter().any(|finding| finding.waived.is_none() && finding.severity >= fail_on)
-    };
-
     let mut text =
         String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"kr migrate check\">\n");
     for (name, of_group) in groups(results) {
-        let failures = of_group.iter().filter(|result| fails(result)).count();
+        let failures = of_group.iter().filter(|result| fails(result, fail_on)).count();
         let skipped = of_group.iter().filter(|result| !result.missing.is_empty()).count();
         let _ = writeln!(
             text,
@@ -123,29 +119,38 @@ pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
         );
 
         for result in of_group {
-            let check = result.check;
-            let _ = write!(text, "    <testcase classname=\"{}\" name=\"{}\"", check.id, xml(check.title));
-            if !result.missing.is_empty() {
-                let inputs: Vec<&str> = result.missing.iter().map(|input| input.name()).collect();
-                let why = xml(&format!("needs {}", inputs.join(", ")));
-                let _ = writeln!(text, ">\n      <skipped message=\"{why}\"/>\n    </testcase>");
-            } else if result.findings.is_empty() {
-                text.push_str("/>\n");
-            } else {
-                let lines: Vec<String> = result.findings.iter().map(line).collect();
-                let body = xml(&lines.join("\n"));
-                let inner = if fails(result) {
-                    format!("<failure message=\"{}\">{body}</failure>", xml(result.findings[0].fix))
-                } else {
-                    format!("<system-out>{body}</system-out>")
-                };
-                let _ = writeln!(text, ">\n      {inner}\n    </testcase>");
-            }
+            text.push_str(&test_case(result, fail_on));
         }
         text.push_str("  </testsuite>\n");
     }
     text.push_str("</testsuites>\n");
     text
+}
+
+/// Returns true if a check has a finding of at least severity `fail_on` that is not waived.
+fn fails(result: &CheckResult, fail_on: Severity) -> bool {
+    result.findings.iter().any(|finding| finding.waived.is_none() && finding.severity >= fail_on)
+}
+
+/// Formats a check as a `testcase` element.
+fn test_case(result: &CheckResult, fail_on: Severity) -> String {
+    let attributes = format!("classname=\"{}\" name=\"{}\"", result.check.id, xml(result.check.title));
+    let content = if !result.missing.is_empty() {
+        let inputs: Vec<&str> = result.missing.iter().map(|input| input.name()).collect();
+        let why = xml(&format!("needs {}", inputs.join(", ")));
+        format!("<skipped message=\"{why}\"/>")
+    } else if result.findings.is_empty() {
+        return format!("    <testcase {attributes}/>\n");
+    } else {
+        let lines: Vec<String> = result.findings.iter().map(line).collect();
+        let body = xml(&lines.join("\n"));
+        if fails(result, fail_on) {
+            format!("<failure message=\"{}\">{body}</failure>", xml(result.findings[0].fix))
+        } else {
+            format!("<system-out>{body}</system-out>")
+        }
+    };
+    format!("    <testcase {attributes}>\n      {content}\n    </testcase>\n")
 }
 
 fn line(finding: &Finding) -> String {

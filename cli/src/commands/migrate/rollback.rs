@@ -4,6 +4,7 @@ use kr_migrate::config::Stage;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{Cluster, Lost, needed_epoch, only_in_kraft, reached, rollback};
 use kr_migrate::secrets::Mask;
+use kr_migrate::source::metadata_log::MetadataLog;
 
 use super::access::AccessArgs;
 use super::config::create_files;
@@ -152,44 +153,32 @@ pub async fn run(command: &RollbackCommand, context: &mut Context) -> Result<Exi
 /// Prints the steps back to ZooKeeper, from the phase in `--from` or else the one that was reached. Notes the metadata
 /// that would be lost, if both ZooKeeper and the metadata log are given.
 async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let RollbackArgs { from, runbook: options, show: shown, .. } = args;
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let log = args.metadata.read_if_given(context).await?;
+    let from = starting_stage(args, model.as_ref(), log.as_ref())?;
 
-    let from = match (from, &model) {
-        (Some(from), _) => Stage::from(*from),
-        (None, Some(model)) => reached(model, log.as_ref()).ok_or_else(|| {
-            CliError::new(Kind::Condition, "no migration is running: /migration does not exist")
-        })?,
-        (None, None) => {
-            let error = CliError::usage("cannot determine the phase of the migration");
-            return Err(
-                error.hint("specify ZooKeeper with --zk-data DIR, or the last phase with --from PHASE")
-            );
-        }
-    };
-
-    let voters = options.controllers(&args.metadata, context).await?;
+    let voters = args.runbook.controllers(&args.metadata, context).await?;
     let settings = args.target.settings(&args.source, context)?;
     let jaas = args.properties.jaas_files(args.source.zookeeper.zk_jaas.as_deref())?;
-    let config = options.layout.options(&args.target, &settings, voters, model.as_ref(), jaas);
+    let config = args.runbook.layout.options(&args.target, &settings, voters, model.as_ref(), jaas);
     let mut files = create_files(&args.properties.read(context)?, &config, &Mask::default())?;
+    // A finalized migration has no way back, which `rollback` reports below.
     if files.is_proposed && from != Stage::Finalize {
         return Err(CliError::usage("cannot determine the hosts of the controllers").hint(
             "specify them with --voters ID@HOST:PORT,..., the directory of their files with --files DIR, or running ones \
         with --controllers HOST:PORT",
         ));
     }
-    options.adopt_written(&mut files)?;
+    args.runbook.adopt_written(&mut files)?;
 
     let access = AccessArgs { source: &args.source, target: &args.target, metadata: &args.metadata };
     let cluster = Cluster {
         files: &files,
-        directory: &options.files,
+        directory: &args.runbook.files,
         model: model.as_ref(),
         blockers: &[],
-        has_old_names: options.has_old_names(),
+        has_old_names: args.runbook.has_old_names(),
         restart_seconds: logs(&args.logs)?.and_then(|logs| logs.restart_seconds()),
         access: &access.access(&files, context),
     };
@@ -208,7 +197,25 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
             runbook.notes.push(note.to_owned());
         }
     }
-    show(&runbook, shown, context)
+    show(&runbook, &args.show, context)
+}
+
+/// Returns the stage from which to roll back: that of `--from`, or else the one that the migration has reached.
+fn starting_stage(
+    args: &RollbackArgs,
+    model: Option<&Model>,
+    log: Option<&MetadataLog>,
+) -> Result<Stage, CliError> {
+    if let Some(from) = args.from {
+        return Ok(Stage::from(from));
+    }
+
+    let Some(model) = model else {
+        let error = CliError::usage("cannot determine the phase of the migration");
+        return Err(error.hint("specify ZooKeeper with --zk-data DIR, or the last phase with --from PHASE"));
+    };
+    reached(model, log)
+        .ok_or_else(|| CliError::new(Kind::Condition, "no migration is running: /migration does not exist"))
 }
 
 /// Returns a note for everything that a rollback would lose or might lose.

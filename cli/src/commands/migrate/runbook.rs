@@ -77,29 +77,32 @@ impl RunbookArgs {
         if !self.layout.voters.is_empty() {
             return Ok(self.layout.voters.clone());
         }
-
-        // A directory, file or voter that cannot be read is skipped.
-        let entries = fs::read_dir(self.folder(Stage::Controllers)).into_iter().flatten();
-        let paths = entries.filter_map(|entry| Some(entry.ok()?.path()));
-        let files = paths.filter_map(|path| SettingsFile::read(&path).and_then(Properties::of_file).ok());
-        for file in files {
-            let listed = file.list("controller.quorum.voters");
-            let voters: Vec<Voter> = listed.into_iter().filter_map(|voter| voter.parse().ok()).collect();
-            if !voters.is_empty() {
-                return Ok(voters);
-            }
+        if let Some(voters) = self.voters_in_files() {
+            return Ok(voters);
         }
 
         let Some(client) = metadata.client(context)? else { return Ok(Vec::new()) };
-        let quorum = tokio::time::timeout(client.patience(NODE_WAIT), client.describe_quorum())
-            .await
-            .ok()
-            .and_then(Result::ok);
-        let running = quorum.into_iter().flat_map(|quorum| quorum.nodes).filter_map(|node| {
+        let answer = tokio::time::timeout(client.patience(NODE_WAIT), client.describe_quorum()).await;
+        let Ok(Ok(quorum)) = answer else { return Ok(Vec::new()) };
+        let running = quorum.nodes.into_iter().filter_map(|node| {
             let (_, address) = node.listeners.into_iter().next()?;
             Some(Voter { id: node.id.0, host: address.host, port: address.port })
         });
         Ok(running.collect())
+    }
+
+    /// Returns the voters in the first generated file of a controller that lists some. A directory, file or voter that
+    /// cannot be read is skipped.
+    fn voters_in_files(&self) -> Option<Vec<Voter>> {
+        for entry in fs::read_dir(self.folder(Stage::Controllers)).ok()?.flatten() {
+            let Ok(file) = SettingsFile::read(&entry.path()).and_then(Properties::of_file) else { continue };
+            let listed = file.list("controller.quorum.voters");
+            let voters: Vec<Voter> = listed.into_iter().filter_map(|voter| voter.parse().ok()).collect();
+            if !voters.is_empty() {
+                return Some(voters);
+            }
+        }
+        None
     }
 }
 

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::Listing;
-use kr_client::{Client, Error, ErrorClass};
+use kr_client::admin::{Listing, QuorumNode, QuorumStatus};
+use kr_client::{Address, Client, Error, ErrorClass};
 use kr_health::FaultTolerance;
 use kr_migrate::config::PROTOCOL_VERSION;
 use kr_migrate::folder::is_before_migration;
@@ -89,12 +89,7 @@ impl<'a> StateReader<'a> {
     /// Reads ZooKeeper, the controllers, the metadata log and the brokers, as far as they are given. Returns the facts, and the
     /// data that the checks need.
     async fn read(&mut self, context: &mut Context, depth: Depth) -> Result<(Facts, CompleteData), CliError> {
-        // The files may belong to a different cluster, so the current context is not used with them.
-        let has_zookeeper_files = self.source.has_tree() && !self.source.is_live();
-        let has_log_files = self.metadata.is_given() && !self.metadata.is_live();
-        let has_files = has_zookeeper_files || has_log_files;
-        let has_brokers =
-            context.config.names_cluster() || (!has_files && !context.config.bootstrap.source.is_default());
+        let has_brokers = self.has_brokers(context);
         if !self.source.has_tree() && !self.metadata.is_given() && !has_brokers {
             context.config.check()?;
             return Err(CliError::usage("specify what to check")
@@ -103,48 +98,56 @@ impl<'a> StateReader<'a> {
 
         let mut facts = Facts::default();
         // Read ZooKeeper first, so that the log is at least as recent.
-        let mut whole = CompleteData {
-            zookeeper: self.read_zookeeper(context, depth, &mut facts).await?,
-            ..CompleteData::default()
-        };
+        let zookeeper = self.read_zookeeper(context, depth, &mut facts).await?;
+        let mut data = CompleteData { zookeeper, log: None };
 
-        let mut quorum = match self.metadata.client(context)? {
-            Some(client) => Some(controllers(&client).await),
+        let mut controllers = match self.metadata.client(context)? {
+            Some(client) => Some(query_controllers(&client).await),
             None => None,
         };
-        // Planned controllers do not run before the migration, so their silence is not reported.
-        let is_not_started = self.metadata.is_planned
-            && self.metadata.is_live()
-            && whole.zookeeper.as_ref().is_some_and(|(_, model)| is_before_migration(model))
-            && quorum.as_ref().is_some_and(|(_, nodes)| !nodes.iter().any(Node::is_running));
-        if is_not_started {
-            quorum = None;
-        }
-
-        let has_leader = quorum.as_ref().is_some_and(|(quorum, _)| quorum.leader.is_some());
-        if self.metadata.is_live() && !has_leader {
-            let refusal = quorum.as_ref().and_then(|(quorum, _)| quorum.refusal.as_deref());
+        let quorum = controllers.as_ref().map(|controllers| &controllers.quorum);
+        let has_leader = quorum.is_some_and(|quorum| quorum.leader.is_some());
+        if controllers.as_ref().is_some_and(|controllers| self.are_not_started(controllers, &data)) {
+            // Their silence is expected, so it is not reported.
+            controllers = None;
+        } else if self.metadata.is_live() && !has_leader {
+            let refusal = quorum.and_then(|quorum| quorum.refusal.as_deref());
             let reason = refusal.unwrap_or("the controllers report no leader");
-            if !is_not_started {
-                context.warn(&format!("warning: {reason}, and their metadata log was not read"));
-            }
+            context.warn(&format!("warning: {reason}, and their metadata log was not read"));
         } else if self.metadata.is_given() {
-            whole.log = self.read_log(context, depth, &mut facts).await?;
+            data.log = self.read_log(context, depth, &mut facts).await?;
         }
 
         if has_brokers {
-            self.query_brokers(context, &mut facts, whole.cluster(), depth).await?;
+            self.query_brokers(context, &mut facts, data.cluster(), depth).await?;
         }
-        if let Some((quorum, nodes)) = quorum {
+        if let Some(ControllerResponses { quorum, nodes }) = controllers {
             facts.quorum = Some(quorum);
             facts.nodes.extend(nodes);
         }
 
-        let is_live = self.source.is_live()
+        let has_live_data = self.source.is_live()
             || (self.metadata.is_live() && facts.log.is_some())
             || facts.nodes.iter().any(|node| node.seen.is_ok());
-        facts.now_ms = if is_live { Timestamp::now().as_millisecond() } else { newest_ms(&facts) };
-        Ok((facts, whole))
+        facts.now_ms = if has_live_data { Timestamp::now().as_millisecond() } else { newest_ms(&facts) };
+        Ok((facts, data))
+    }
+
+    /// Returns true if brokers are to be asked.
+    fn has_brokers(&self, context: &Context) -> bool {
+        // The files may belong to a different cluster, so the current context is not used with them.
+        let has_zookeeper_files = self.source.has_tree() && !self.source.is_live();
+        let has_log_files = self.metadata.is_given() && !self.metadata.is_live();
+        let has_files = has_zookeeper_files || has_log_files;
+        context.config.names_cluster() || (!has_files && !context.config.bootstrap.source.is_default())
+    }
+
+    /// Returns true if the controllers are only planned so far: none of them runs, and the migration has not begun.
+    fn are_not_started(&self, controllers: &ControllerResponses, data: &CompleteData) -> bool {
+        self.metadata.is_planned
+            && self.metadata.is_live()
+            && data.zookeeper.as_ref().is_some_and(|(_, model)| is_before_migration(model))
+            && !controllers.nodes.iter().any(Node::is_running)
     }
 
     /// Reads ZooKeeper into `facts`, and returns its data. Returns `None` if it is not given or is unreachable; the latter is
@@ -269,6 +272,12 @@ impl CompleteData {
     }
 }
 
+/// Responses of the controllers.
+struct ControllerResponses {
+    quorum: Quorum,
+    nodes: Vec<Node>,
+}
+
 /// Responses of the brokers.
 struct BrokerResponses {
     cluster: Option<String>,
@@ -319,40 +328,58 @@ async fn partitions(client: &Client) -> Result<Health, Error> {
 
 /// Sends requests to the specified controllers, and to the other voters if the quorum reports their addresses (Kafka
 /// 3.9).
-async fn controllers(client: &Client) -> (Quorum, Vec<Node>) {
-    let given = client.options().bootstrap.iter().map(|address| (None, address.clone())).collect();
-    let mut nodes = nodes::versions(client, given).await;
-    let mut seen = Quorum::default();
-    let refused = |why: &str| format!("the controllers refused the request: {why}");
+async fn query_controllers(client: &Client) -> ControllerResponses {
+    let specified = client.options().bootstrap.iter().map(|address| (None, address.clone())).collect();
+    let nodes = controller_versions(client, specified).await;
 
     // A rollback asks while all controllers are stopped and no leaders are elected, so it must not wait for them.
     if nodes.iter().all(|node| node.seen.is_err()) {
         let refusing = nodes.iter().find(|node| node.is_refusing);
-        seen.refusal = refusing.and_then(|node| node.seen.as_ref().err()).map(|why| refused(why));
-    } else {
-        match tokio::time::timeout(client.patience(NODE_WAIT), client.describe_quorum()).await {
-            Ok(Ok(quorum)) => {
-                seen.leader = quorum.leader.map(|id| id.0);
-                seen.epoch = quorum.leader_epoch.map(|epoch| epoch.0);
-                seen.high_watermark = quorum.high_watermark.map(|offset| offset.0);
-                seen.absent = FaultTolerance::of(&quorum, None).lost.into_iter().map(|id| id.0).collect();
-                let listed = quorum.nodes.into_iter().filter_map(|node| {
-                    let (_, address) = node.listeners.into_iter().next()?;
-                    Some((Some(node.id), address))
-                });
-                let voters: Vec<_> = listed.collect();
-                if !voters.is_empty() {
-                    nodes = nodes::versions(client, voters).await;
-                }
-            }
-            Ok(Err(error)) if error.class() == ErrorClass::Denied => {
-                seen.refusal = Some(refused(&with_causes(&error)));
-            }
-            Ok(Err(_)) | Err(_) => {}
-        }
+        let reason = refusing.and_then(|node| node.seen.as_ref().err());
+        let quorum = reason.map_or_else(Quorum::default, |reason| refused_quorum(reason));
+        return ControllerResponses { quorum, nodes };
     }
 
-    (seen, nodes.into_iter().map(|node| Node { is_controller: true, ..node }).collect())
+    match tokio::time::timeout(client.patience(NODE_WAIT), client.describe_quorum()).await {
+        Ok(Ok(status)) => {
+            let quorum = quorum_of(&status);
+            let voters: Vec<_> = status.nodes.into_iter().filter_map(id_and_address).collect();
+            let nodes = if voters.is_empty() { nodes } else { controller_versions(client, voters).await };
+            ControllerResponses { quorum, nodes }
+        }
+        Ok(Err(error)) if error.class() == ErrorClass::Denied => {
+            ControllerResponses { quorum: refused_quorum(&with_causes(&error)), nodes }
+        }
+        // The state of the quorum is unknown after another error or a timeout.
+        Ok(Err(_)) | Err(_) => ControllerResponses { quorum: Quorum::default(), nodes },
+    }
+}
+
+/// Requests the API versions of controllers.
+async fn controller_versions(client: &Client, controllers: Vec<(Option<NodeId>, Address)>) -> Vec<Node> {
+    let nodes = nodes::versions(client, controllers).await;
+    nodes.into_iter().map(|node| Node { is_controller: true, ..node }).collect()
+}
+
+/// Returns the id of a voter and the address of its first listener, if it has one.
+fn id_and_address(voter: QuorumNode) -> Option<(Option<NodeId>, Address)> {
+    let (_, address) = voter.listeners.into_iter().next()?;
+    Some((Some(voter.id), address))
+}
+
+fn quorum_of(status: &QuorumStatus) -> Quorum {
+    Quorum {
+        leader: status.leader.map(|id| id.0),
+        epoch: status.leader_epoch.map(|epoch| epoch.0),
+        high_watermark: status.high_watermark.map(|offset| offset.0),
+        absent: FaultTolerance::of(status, None).lost.into_iter().map(|id| id.0).collect(),
+        refusal: None,
+    }
+}
+
+/// Returns a quorum that the controllers refused to describe.
+fn refused_quorum(reason: &str) -> Quorum {
+    Quorum { refusal: Some(format!("the controllers refused the request: {reason}")), ..Quorum::default() }
 }
 
 /// Returns the latest time in the files, which may be old copies.

@@ -130,8 +130,7 @@ struct Status {
 }
 
 impl Status {
-    /// Builds the status. The next step is an upgrade if one is due, else the step of the folder's script, else the one that
-    /// the assessment advises.
+    /// Builds the status. It has a route and skipped checks only if the checks have run.
     fn of(facts: &Facts, assessment: &Assessment, inputs: &Inputs) -> Self {
         let is_leaderless = facts.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none());
         let meaning = |phase| match phase {
@@ -141,35 +140,26 @@ impl Status {
             _ => phase.meaning(),
         };
 
-        let in_folder = inputs.folder.as_ref().zip(assessment.next_goal);
-        let script_step = in_folder.map(|(open, goal)| script_step(&open.folder.path, goal));
-        let route = facts.verdict.as_ref().map(|_| inputs.route());
-        let is_upgrade_next = route.as_ref().is_some_and(|route| match route.position {
-            RoutePosition::UpgradeToKafka3 => {
-                assessment.next_goal.is_none() && assessment.troubles.iter().any(is_about_release)
-            }
-            RoutePosition::UpgradeToKafka4 => {
-                assessment.next_goal.is_none() && assessment.troubles.is_empty()
-            }
-            RoutePosition::Migration | RoutePosition::Done => false,
-        });
-        let upgrade = is_upgrade_next.then(|| "follow the route below".to_owned());
-
+        let route = facts.verdict.is_some().then(|| inputs.route());
+        let next = next_step(assessment, route.as_ref(), inputs);
         let last_step = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
-        let skipped =
-            facts.verdict.as_ref().zip(last_step).map(|(verdict, last)| SkippedChecks::of(verdict, last));
+        let skipped = match (&facts.verdict, last_step) {
+            (Some(verdict), Some(last_step)) => SkippedChecks::of(verdict, last_step),
+            _ => Vec::new(),
+        };
+
         Self {
             phase: assessment.phase.map(Phase::letter),
             name: assessment.phase.map(Phase::name),
             meaning: assessment.phase.map(meaning),
             route,
-            next: upgrade.or(script_step).unwrap_or_else(|| assessment.next.clone()),
+            next,
             brokers_to_come: assessment.brokers_to_come.iter().copied().collect(),
             dual_write: assessment.dual_write,
             troubles: assessment.troubles.clone(),
             nodes: facts.nodes.iter().map(NodeRow::of).collect(),
             evidence: assessment.evidence.clone(),
-            skipped: skipped.unwrap_or_default(),
+            skipped,
         }
     }
 
@@ -206,6 +196,30 @@ impl Status {
         page.heading("Seen");
         self.evidence.iter().for_each(|line| page.line(line));
         SkippedChecks::write(&self.skipped, page);
+    }
+}
+
+/// Returns the next step: an upgrade if one is due, else the step of the folder's script, else the one that the assessment
+/// advises.
+fn next_step(assessment: &Assessment, route: Option<&Route>, inputs: &Inputs) -> String {
+    if route.is_some_and(|route| is_upgrade_due(assessment, route)) {
+        return "follow the route below".to_owned();
+    }
+    match (&inputs.folder, assessment.next_goal) {
+        (Some(open), Some(goal)) => script_step(&open.folder.path, goal),
+        _ => assessment.next.clone(),
+    }
+}
+
+/// Returns true if no step of the migration is next, and the release is too old for it or nothing prevents Kafka 4.
+fn is_upgrade_due(assessment: &Assessment, route: &Route) -> bool {
+    if assessment.next_goal.is_some() {
+        return false;
+    }
+    match route.position {
+        RoutePosition::UpgradeToKafka3 => assessment.troubles.iter().any(is_about_release),
+        RoutePosition::UpgradeToKafka4 => assessment.troubles.is_empty(),
+        RoutePosition::Migration | RoutePosition::Done => false,
     }
 }
 
@@ -303,46 +317,74 @@ async fn wait_for_phase(
 ) -> Result<Exit, CliError> {
     let began = Instant::now();
     let wait_timeout = context.global.timeout.unwrap_or(DEFAULT_TIMEOUT);
-    let mut was_alarm = false;
+    let mut had_serious_alarm = false;
     loop {
         context.start_poll();
         let facts = reader.read_phase(context).await?;
         let assessment = assess(&facts);
-        let alarms = || assessment.troubles.iter().filter(|trouble| trouble.urgency == Urgency::Alarm);
-        let first_alarm = alarms().next().map(|alarm| alarm.what.clone());
-        let unmet_condition = unmet_condition(wanted, &facts).or(first_alarm);
         let is_in_phase = is_phase_reached(wanted, assessment.phase);
-        if is_in_phase && unmet_condition.is_none() {
+        let obstacle = obstacle(wanted, &facts, &assessment);
+        if is_in_phase && obstacle.is_none() {
             return context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]));
         }
 
-        // There may be no controller for a moment during a failover, so an alarm must occur twice.
-        let is_alarm = alarms().any(|alarm| !alarm.is_broker_down());
-        let is_aborted = was_alarm && is_alarm;
-        was_alarm = is_alarm;
-        if is_aborted || began.elapsed() + interval > wait_timeout {
-            // The findings explain the failure. The last poll is shown if they cannot be read.
-            let facts = reader.read_with_verdict(inputs, context).await.unwrap_or(facts);
-            context.show(&Report::of(vec![Status::of(&facts, &assess(&facts), inputs)]))?;
-            if is_aborted {
-                return Ok(Exit::CONDITION);
-            }
-            let unmet_condition = if is_in_phase { unmet_condition } else { None };
-            return Err(timeout_error(wanted, wait_timeout, unmet_condition));
+        // The wait continues through the restart of a broker. There may be no controller for a moment during a failover,
+        // so other alarms must occur twice.
+        let has_serious_alarm = alarms(&assessment).any(|alarm| !alarm.is_broker_down());
+        if had_serious_alarm && has_serious_alarm {
+            show_failed_wait(facts, reader, inputs, context).await?;
+            return Ok(Exit::CONDITION);
+        }
+        had_serious_alarm = has_serious_alarm;
+
+        if began.elapsed() + interval > wait_timeout {
+            show_failed_wait(facts, reader, inputs, context).await?;
+            let obstacle_in_phase = if is_in_phase { obstacle } else { None };
+            return Err(timeout_error(wanted, wait_timeout, obstacle_in_phase));
         }
 
-        let shows_condition = is_in_phase || reader.outage.is_some() || alarms().next().is_some();
-        let awaits_controllers = wanted > Phase::ZooKeeper && assessment.phase == Some(Phase::ZooKeeper);
-        let waiting_for = if shows_condition && let Some(condition) = unmet_condition {
-            condition
-        } else if awaits_controllers && let Some(controller) = silent_controller(&facts) {
-            controller
-        } else {
-            assessment.next.clone()
+        // In another phase, the next step is more useful than the obstacle, unless something is wrong.
+        let is_troubled = reader.outage.is_some() || alarms(&assessment).next().is_some();
+        let waiting_for = match obstacle {
+            Some(obstacle) if is_in_phase || is_troubled => obstacle,
+            _ => awaited_step(wanted, &facts, &assessment),
         };
         context.note(&format!("{}; {waiting_for}", name(assessment.phase)));
         tokio::time::sleep(interval).await;
     }
+}
+
+fn alarms(assessment: &Assessment) -> impl Iterator<Item = &Trouble> {
+    assessment.troubles.iter().filter(|trouble| trouble.urgency == Urgency::Alarm)
+}
+
+/// Describes why the wait cannot end even in the wanted phase: an unmet condition of that phase, or else the first alarm.
+fn obstacle(wanted: Phase, facts: &Facts, assessment: &Assessment) -> Option<String> {
+    let first_alarm = alarms(assessment).next().map(|alarm| alarm.what.clone());
+    unmet_condition(wanted, facts).or(first_alarm)
+}
+
+/// Describes the next step towards the wanted phase. If that is the start of the controllers, names one that does not
+/// answer.
+fn awaited_step(wanted: Phase, facts: &Facts, assessment: &Assessment) -> String {
+    let awaits_controllers = wanted > Phase::ZooKeeper && assessment.phase == Some(Phase::ZooKeeper);
+    if awaits_controllers && let Some(controller) = silent_controller(facts) {
+        return controller;
+    }
+    assessment.next.clone()
+}
+
+/// Prints the status with the findings of the checks, which explain the failure. Prints the last poll if they cannot be
+/// read.
+async fn show_failed_wait(
+    last_poll: Facts,
+    reader: &mut StateReader<'_>,
+    inputs: &mut Inputs,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let facts = reader.read_with_verdict(inputs, context).await.unwrap_or(last_poll);
+    context.show(&Report::of(vec![Status::of(&facts, &assess(&facts), inputs)]))?;
+    Ok(())
 }
 
 /// Describes the first controller that does not answer.

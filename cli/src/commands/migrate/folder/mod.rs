@@ -237,45 +237,51 @@ impl Folder {
             .hint("check the address and the chroot; use a new folder for another cluster"))
     }
 
-    /// Merges the stored options with the typed ones, which take precedence, and selects their brokers. The stored addresses
-    /// are added only for a run that uses the live ensemble or brokers. Unlike [`FolderArg::resolve`], prints no warnings.
+    /// Merges the stored options with the typed ones, which take precedence, and selects their brokers. Unlike
+    /// [`FolderArg::resolve`], prints no warnings.
     pub fn resolve(
         &self,
         typed: &OptionValues,
         reach: Reach,
         context: &mut Context,
     ) -> Result<FolderOptions, CliError> {
+        let mut resolved = self.stored_options_for(typed, reach).overridden_by(typed).parse()?;
+        select_brokers(&resolved.global, context)?;
+        if self.stored.is_sample {
+            sample::deselect_context(context);
+        }
+
+        // Controllers that only the folder names may not be running yet.
+        resolved.inputs.metadata.is_planned = typed.get("controllers").is_empty();
+        resolved.inputs.open_folder = Some(self.with_files(context)?);
+        Ok(resolved)
+    }
+
+    /// Returns the stored options. For a run that uses the live ensemble or brokers, adds the stored addresses of the nodes.
+    fn stored_options_for(&self, typed: &OptionValues, reach: Reach) -> OptionValues {
         let Stored { options, addresses, .. } = &self.stored;
-        let given = options.overridden_by(typed);
-        let uses_ensemble = given.has_ensemble() || (reach == Reach::Cluster && !given.has_source());
+        let merged = options.overridden_by(typed);
+        let uses_ensemble = merged.has_ensemble() || (reach == Reach::Cluster && !merged.has_source());
+        if !uses_ensemble && !merged.has_brokers() {
+            return options.clone();
+        }
 
         // Drop the stored addresses that the options replace or do not need.
         let mut addresses = addresses.clone();
-        if given.has_source() {
+        if merged.has_source() {
             addresses.remove("zookeeper");
         }
         if !uses_ensemble {
             addresses.remove("zk-config");
         }
-        if !given.get("bootstrap-controller").is_empty() {
+        if !merged.get("bootstrap-controller").is_empty() {
             addresses.remove("bootstrap-server");
         }
 
-        let mut values = options.clone();
-        if uses_ensemble || given.has_brokers() {
-            // The stored list of all brokers wins over the stored option, because a single broker is down during its restart.
-            values = addresses.overridden_by(options);
-            values.set("bootstrap-server", addresses.get("bootstrap-server").first().map(String::as_str));
-        }
-
-        let mut resolved = values.overridden_by(typed).parse()?;
-        select_brokers(&resolved.global, context)?;
-        if self.stored.is_sample {
-            sample::deselect_context(context);
-        }
-        resolved.inputs.metadata.is_planned = typed.get("controllers").is_empty();
-        resolved.inputs.open_folder = Some(self.with_files(context)?);
-        Ok(resolved)
+        let mut values = addresses.overridden_by(options);
+        // The stored list of all brokers wins over the stored option, because a single broker is down during its restart.
+        values.set("bootstrap-server", addresses.get("bootstrap-server").first().map(String::as_str));
+        values
     }
 
     /// Returns the paths of the generated files of the nodes, relative to the folder.
