@@ -11,7 +11,6 @@ use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
 use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
-use crate::output::Format;
 use crate::output::rows::cause::{self, CauseRow};
 
 const EXAMPLES: &str = "\
@@ -65,26 +64,10 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     }
     forget_expected_denials(&client, context);
 
-    let subjects = args.name.as_deref().map(|name| subjects(&facts, name));
-    let matches_nothing = subjects.as_ref().is_some_and(Vec::is_empty);
-    let unknown_name = if matches_nothing { args.name.as_deref() } else { None };
-    // A group is not listed while it has no coordinator, so an unknown name is diagnosed as a group.
-    facts.unread_groups.extend(unknown_name.map(Into::into));
-    let subjects = match unknown_name {
-        Some(name) => Some(vec![Subject::Group(name.into())]),
-        None => subjects,
-    };
-
-    let causes = match &subjects {
-        Some(subjects) => causes_of_all(subjects, facts, context),
-        None => {
-            let ignored = context.config.expectations.apply(&mut facts);
-            ignored.iter().for_each(|ignored| context.note(ignored));
-            advice::diagnose(&facts)
-        }
-    };
+    let scope = Scope::of(args.name.as_deref(), &facts);
+    let causes = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
-    if let Some(name) = unknown_name {
+    if let Scope::UnknownName(name) = scope {
         let message = format!("no partition, topic, group or node \"{name}\" was found");
         if causes.is_empty() && failures.is_empty() {
             return Err(
@@ -92,22 +75,56 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
             );
         }
         context.warn(&format!("warning: {message}, but the lists may be incomplete"));
-    }
-
-    let is_for_people = matches!(context.view.format, Format::Table | Format::Wide);
-    if is_for_people && causes.is_empty() && !failures.is_empty() && unknown_name.is_none() {
+    } else if causes.is_empty() && !failures.is_empty() && context.view.format.is_for_people() {
         context.io.print("no alarms in what could be checked\n")?;
     }
+
     let exit =
         context.show(&Report { failures, ..Report::of(causes.iter().map(CauseRow::from).collect()) })?;
     hint_at_expected_denials(&gaps.denied(), context);
     excused.describe().iter().for_each(|sentence| context.note(sentence));
-    if unknown_name.is_none() {
-        for subject in subjects.iter().flatten() {
+    if let Scope::Objects(subjects) = &scope {
+        for subject in subjects {
             context.note(&format!("details: `{}`", details(subject)));
         }
     }
     Ok(if causes.iter().any(Cause::is_alarm) { Exit::CONDITION } else { exit })
+}
+
+/// Part of the cluster to explain.
+enum Scope<'a> {
+    /// The user gave no name.
+    Cluster,
+    /// All objects with the name.
+    Objects(Vec<Subject>),
+    /// No object with this name was found.
+    UnknownName(&'a str),
+}
+
+impl<'a> Scope<'a> {
+    fn of(name: Option<&'a str>, facts: &Facts) -> Self {
+        let Some(name) = name else { return Self::Cluster };
+        let subjects = subjects(facts, name);
+        if subjects.is_empty() { Self::UnknownName(name) } else { Self::Objects(subjects) }
+    }
+
+    /// Returns the causes that concern this part of the cluster.
+    fn causes(&self, mut facts: Facts, context: &mut Context) -> Vec<Cause> {
+        match self {
+            Self::Cluster => {
+                if let Some(ignored) = context.config.expectations.apply(&mut facts) {
+                    context.note(&ignored);
+                }
+                advice::diagnose(&facts)
+            }
+            Self::Objects(subjects) => causes_of_all(subjects, facts, context),
+            // A group is not listed while it has no coordinator, so an unknown name is diagnosed as a group.
+            Self::UnknownName(name) => {
+                facts.unread_groups.push((*name).into());
+                causes_of_all(&[Subject::Group((*name).into())], facts, context)
+            }
+        }
+    }
 }
 
 /// Watches the group that the user asks about even if it seems well, because one look can fall between two rebalances.

@@ -46,8 +46,8 @@ pub struct DoctorArgs {
     list: bool,
 }
 
-/// Runs `kr doctor`: reads the data that the selected checks need, and prints their findings, causes and a summary. Exits
-/// with [`Exit::CONDITION`] if a finding reaches `--fail-on`.
+/// Runs `kr doctor`: selects the checks, reads the data that they need, and reports the result. Exits with
+/// [`Exit::CONDITION`] if a finding reaches `--fail-on`.
 pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut wanted = select(&args.only)?;
     if args.list {
@@ -63,52 +63,26 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
 
     let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
     let expected_denials = context.config.expectations.denied.clone();
-    let Reading { mut facts, gaps, excused } =
+    let mut reading =
         Reading::of(&client, &Wanted { data, all_configs: true, expected_denials, topics: None, connect })
             .await?;
     forget_expected_denials(&client, context);
-    let ignored = context.config.expectations.apply(&mut facts);
+    let ignored_note = context.config.expectations.apply(&mut reading.facts);
 
-    let findings = checks::run(&facts, &wanted);
-    let (mut skipped, failures) = gaps.skipped(&wanted);
-    let lacking_data =
-        wanted.iter().filter(|check| check.rule.needs.iter().any(|data| excused.contains(*data)));
-    skipped.extend(lacking_data.map(|check| check.id));
-
-    let mut causes = diagnose(&facts);
-    causes.retain(|cause| args.only.is_empty() || findings.iter().any(|finding| explains(cause, finding)));
-    let worst = findings.iter().map(Finding::severity).max();
-
-    let row = |finding| FindingRow::of(finding, causes.iter().find(|cause| explains(cause, finding)));
-    let report = Report { failures, ..Report::of(findings.iter().map(row).collect()) };
+    let (diagnosis, failures) = Diagnosis::of(args, &wanted, &reading);
+    let report = Report { failures, ..Report::of(diagnosis.rows()) };
     let exit = Exit::of(&report);
-    match context.view.format {
-        Format::Prometheus => {
-            _ = context.show_with_metrics(&report, || metrics(&client, &wanted, &findings, &skipped))?
-        }
-        _ => show(
-            args,
-            report,
-            DoctorSummary {
-                causes: causes.iter().map(CauseRow::from).collect(),
-                excused: excused.describe(),
-            },
-            context,
-        )?,
+    let Diagnosis { findings, skipped, causes } = &diagnosis;
+    if context.view.format == Format::Prometheus {
+        context.show_with_metrics(&report, || metrics(&client, &wanted, findings, skipped))?;
+    } else {
+        let causes = causes.iter().map(CauseRow::from).collect();
+        show(args, report, DoctorSummary { causes, excused: reading.excused.describe() }, context)?;
     }
+    note_summary(wanted.len(), &reading, &diagnosis, ignored_note, context);
 
-    hint_at_expected_denials(&gaps.denied(), context);
-    excused.describe().iter().for_each(|sentence| context.note(sentence));
-    let ignored = ignored.map(|ignored| format!("; {ignored}")).unwrap_or_default();
-    let result = describe_result(&findings, &skipped, &causes);
-    context.note(&format!(
-        "{} over {} and {}: {result}{ignored}",
-        counted(wanted.len(), "check"),
-        counted(facts.brokers.len(), "broker"),
-        counted(facts.topics.len(), "topic"),
-    ));
-
-    if worst.is_none_or(|worst| worst < args.fail_on) {
+    let fails = findings.iter().any(|finding| finding.severity() >= args.fail_on);
+    if !fails {
         return Ok(exit);
     }
 
@@ -117,6 +91,64 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.note("the checks fail until every broker is back");
     }
     Ok(Exit::CONDITION)
+}
+
+/// Result of the checks.
+struct Diagnosis {
+    findings: Vec<Finding>,
+    /// Checks that lack some of their data.
+    skipped: BTreeSet<CheckId>,
+    /// Causes in the cluster. With `--only`, those that explain a finding.
+    causes: Vec<Cause>,
+}
+
+impl Diagnosis {
+    /// Runs the checks. Also returns the failures to read their data.
+    fn of(args: &DoctorArgs, wanted: &[&'static Check], reading: &Reading) -> (Self, Vec<Failure>) {
+        let findings = checks::run(&reading.facts, wanted);
+
+        let (mut skipped, failures) = reading.gaps.skipped(wanted);
+        // Data that the cluster does not offer, or denies as the context expects, is missing without a failure.
+        for check in wanted {
+            if check.rule.needs.iter().any(|data| reading.excused.contains(*data)) {
+                skipped.insert(check.id);
+            }
+        }
+
+        let mut causes = diagnose(&reading.facts);
+        if !args.only.is_empty() {
+            causes.retain(|cause| findings.iter().any(|finding| explains(cause, finding)));
+        }
+        (Self { findings, skipped, causes }, failures)
+    }
+
+    /// Returns a row for each finding, with the first cause that explains it.
+    fn rows(&self) -> Vec<FindingRow> {
+        let row =
+            |finding| FindingRow::of(finding, self.causes.iter().find(|cause| explains(cause, finding)));
+        self.findings.iter().map(row).collect()
+    }
+}
+
+/// Notes the data that was not checked, and then the result in one line.
+fn note_summary(
+    check_count: usize,
+    reading: &Reading,
+    diagnosis: &Diagnosis,
+    ignored_note: Option<String>,
+    context: &mut Context,
+) {
+    hint_at_expected_denials(&reading.gaps.denied(), context);
+    reading.excused.describe().iter().for_each(|sentence| context.note(sentence));
+
+    let ignored = ignored_note.map(|ignored| format!("; {ignored}")).unwrap_or_default();
+    let result = describe_result(&diagnosis.findings, &diagnosis.skipped, &diagnosis.causes);
+    context.note(&format!(
+        "{} over {} and {}: {result}{ignored}",
+        counted(check_count, "check"),
+        counted(reading.facts.brokers.len(), "broker"),
+        counted(reading.facts.topics.len(), "topic"),
+    ));
 }
 
 /// Returns the workers that the checks need. Without workers, their checks are left out, unless the user has named them.

@@ -21,28 +21,19 @@ impl Item for Overview {
         for Self { causes, findings } in items {
             cause::write_first(causes, page);
 
-            let others: Vec<&FindingRow> =
+            let unexplained: Vec<&FindingRow> =
                 findings.iter().filter(|finding| finding.cause.is_none()).collect();
-            let by_check = others.chunk_by(|one, other| one.check == other.check);
+            let by_check = unexplained.chunk_by(|one, other| one.check == other.check);
             if causes.is_empty() {
-                let rows: Vec<FindingRow> = by_check.flat_map(folded).collect();
+                let rows: Vec<FindingRow> = by_check.flat_map(rows_of_check).collect();
                 FindingRow::write(&rows, page);
                 let shows_every_finding = rows.len() == findings.len();
                 if shows_every_finding {
                     continue;
                 }
-            } else if !others.is_empty() {
+            } else if !unexplained.is_empty() {
                 page.heading("Other findings");
-                for alike in by_check {
-                    let first = alike[0];
-                    let severity = first.severity.severity().short_name();
-                    page.line(&format!(
-                        "{}  {severity:<7}  {}: {}",
-                        first.check,
-                        first.title,
-                        targets(alike)
-                    ));
-                }
+                by_check.for_each(|alike| page.line(&line_of_check(alike)));
             }
 
             page.gap();
@@ -55,11 +46,19 @@ impl Item for Overview {
     }
 }
 
-fn folded(alike: &[&FindingRow]) -> Vec<FindingRow> {
+/// Returns a row for each finding of a check, or a single row if there are many.
+fn rows_of_check(alike: &[&FindingRow]) -> Vec<FindingRow> {
     if alike.len() <= ROWS_MAX {
         return alike.iter().copied().cloned().collect();
     }
     vec![FindingRow { target: targets(alike), ..alike[0].clone() }]
+}
+
+/// Returns one line for all findings of a check.
+fn line_of_check(alike: &[&FindingRow]) -> String {
+    let first = alike[0];
+    let severity = first.severity.severity().short_name();
+    format!("{}  {severity:<7}  {}: {}", first.check, first.title, targets(alike))
 }
 
 fn targets(alike: &[&FindingRow]) -> String {
