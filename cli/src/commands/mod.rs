@@ -437,17 +437,10 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
         | Command::Resend(_)
         | Command::Tui(_) => run_to_the_end(command, context).await,
         command => {
-            // These commands wait for an event until their timeout. All others only wait for responses.
-            let waits = match &command {
-                Command::Wait(_) | Command::Watch(_) | Command::Migrate(_) | Command::Reassign(_) => true,
-                // The time of a copy depends on its size, so the timeout applies to each step.
-                Command::Copy(_) => true,
-                Command::Pulse(args) => args.serves(),
-                Command::Topic(TopicOrRecordsCommand::Topic(command)) => command.waits(),
-                _ => false,
-            };
-            let is_watched = context.watched.is_some() || context.known_options.is_some();
-            let time_limit = if waits || is_watched { None } else { context.global.timeout };
+            let is_watched = context.watched.is_some();
+            let is_run_by_other_command = context.known_options.is_some();
+            let has_no_deadline = applies_timeout_itself(&command) || is_watched || is_run_by_other_command;
+            let time_limit = if has_no_deadline { None } else { context.global.timeout };
             context.deadline = time_limit.map(Deadline::after).unwrap_or_default();
             run_until_interrupted(command, context).await
         }
@@ -455,6 +448,19 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
 
     context.end_command(outcome.as_ref().err());
     outcome
+}
+
+/// Returns true if `--timeout` is not the deadline of the whole command. Most commands only wait for responses.
+fn applies_timeout_itself(command: &Command) -> bool {
+    match command {
+        // These commands wait for an event until their timeout.
+        Command::Wait(_) | Command::Watch(_) | Command::Migrate(_) | Command::Reassign(_) => true,
+        // The time of a copy depends on its size, so the timeout applies to each step.
+        Command::Copy(_) => true,
+        Command::Pulse(args) => args.serves(),
+        Command::Topic(TopicOrRecordsCommand::Topic(command)) => command.waits(),
+        _ => false,
+    }
 }
 
 /// Runs a command until it ends or is interrupted.

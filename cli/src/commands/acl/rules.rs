@@ -131,13 +131,7 @@ impl RuleArgs {
                 acls.extend(hosts.iter().map(|host| Acl {
                     resource_type,
                     resource_name: name_in_acls(resource_type, resource_name),
-                    // There is only one cluster resource. `*` as a prefix would match only names that start with this
-                    // character.
-                    pattern: match resource_type {
-                        ResourceType::Cluster => PatternType::Literal,
-                        _ if self.prefix && resource_name != "*" => PatternType::Prefixed,
-                        _ => PatternType::Literal,
-                    },
+                    pattern: self.pattern_type(resource_type, resource_name),
                     principal: principal.clone(),
                     host: host.clone(),
                     operation,
@@ -149,6 +143,13 @@ impl RuleArgs {
         acls.sort();
         acls.dedup();
         Ok(acls)
+    }
+
+    /// Returns the pattern type of a resource.
+    fn pattern_type(&self, resource_type: ResourceType, resource_name: &str) -> PatternType {
+        // There is only one cluster resource. `*` as a prefix would match only names that start with this character.
+        let can_be_prefix = resource_type != ResourceType::Cluster && resource_name != "*";
+        if self.prefix && can_be_prefix { PatternType::Prefixed } else { PatternType::Literal }
     }
 
     /// Returns all combinations of resource and operation.

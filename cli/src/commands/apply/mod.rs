@@ -148,21 +148,11 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     };
 
     let client = context.client().await?;
-    let mut all_batches = Vec::new();
-    let mut steps = Intent::default();
-    if planned.failures.is_empty() {
-        all_batches = batches(&client, &planned.changes).await?;
-        // Passwords that need a program or a question are not resolved yet.
-        let passwords = passive_passwords(&mut planned, context);
-        let password = |user: &str| match passwords.get(user) {
-            Some(password) => Password::Known(password.clone()),
-            None => Password::Deferred(planned.password_sources[user].clone()),
-        };
-        steps = intent::of(&client, &all_batches, planned.throttle, &password, context).await?;
-
-        let (_, rejected) = results(&all_batches, &mut validate(&client, &steps.changes).await?);
-        planned.impossible.extend(rejected);
-    }
+    let (all_batches, steps) = if planned.failures.is_empty() {
+        validated_steps(&client, &mut planned, context).await?
+    } else {
+        (Vec::new(), Intent::default())
+    };
 
     planned.failures.extend(located(std::mem::take(&mut planned.impossible), &planned.loaded));
     if !planned.failures.is_empty() {
@@ -242,6 +232,28 @@ async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, C
         accepted: Some(saved.consequences),
         ..Planned::default()
     })
+}
+
+/// Divides the changes into batches, and returns them with the steps that send them. The cluster validates the steps, and
+/// the changes that it rejects are added to `planned.impossible`.
+async fn validated_steps(
+    client: &Client,
+    planned: &mut Planned,
+    context: &mut Context,
+) -> Result<(Vec<Batch>, Intent), CliError> {
+    let all_batches = batches(client, &planned.changes).await?;
+
+    // Passwords that need a program or a question are not resolved yet.
+    let passwords = passive_passwords(planned, context);
+    let password = |user: &str| match passwords.get(user) {
+        Some(password) => Password::Known(password.clone()),
+        None => Password::Deferred(planned.password_sources[user].clone()),
+    };
+    let steps = intent::of(client, &all_batches, planned.throttle, &password, context).await?;
+
+    let (_, rejected) = results(&all_batches, &mut validate(client, &steps.changes).await?);
+    planned.impossible.extend(rejected);
+    Ok((all_batches, steps))
 }
 
 /// Resolves the passwords that need neither a program nor a question. Those that are missing make the plan impossible.

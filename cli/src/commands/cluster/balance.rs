@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_client::admin::LogDir;
 use kr_ops::cluster::load::loads;
 use kr_text::size::human_bytes;
 
@@ -104,18 +105,11 @@ async fn brokers(
     let mut racks = Vec::new();
     for broker in &cluster.brokers {
         let load = loads.get(&broker.id).copied().unwrap_or_default();
-        let bytes = match directories.remove(&broker.id) {
-            Some(Ok(found)) => {
-                // A failed directory does not report its replicas, so the size of its broker is unknown.
-                let failed = found.iter().find_map(|directory| directory.failure.as_ref());
-                report.failures.extend(failed.map(|error| Failure::of(broker.id.to_string(), error)));
-                let replicas = found.iter().flat_map(|directory| &directory.replicas);
-                failed
-                    .is_none()
-                    .then(|| replicas.map(|replica| u64::try_from(replica.bytes).unwrap_or(0)).sum())
-            }
+        // Fenced brokers were not asked for their directories.
+        let bytes = match directories.remove(&broker.id).as_ref().map(size_of_broker) {
+            Some(Ok(bytes)) => Some(bytes),
             Some(Err(error)) => {
-                report.failures.push(Failure::of(broker.id.to_string(), &error));
+                report.failures.push(Failure::of(broker.id.to_string(), error));
                 None
             }
             None => None,
@@ -133,6 +127,18 @@ async fn brokers(
         });
     }
     Ok((rows, racks))
+}
+
+/// Returns the bytes of all replicas of a broker, or the reason why they are unknown.
+fn size_of_broker(directories: &Result<Vec<LogDir>, kr_client::Error>) -> Result<u64, &kr_client::Error> {
+    let directories = directories.as_ref()?;
+    // A failed directory does not report its replicas.
+    if let Some(error) = directories.iter().find_map(|directory| directory.failure.as_ref()) {
+        return Err(error);
+    }
+
+    let replicas = directories.iter().flat_map(|directory| &directory.replicas);
+    Ok(replicas.map(|replica| u64::try_from(replica.bytes).unwrap_or(0)).sum())
 }
 
 fn by_rack(brokers: Vec<BrokerBalanceRow>, racks: &[Option<String>]) -> Vec<BrokerBalanceRow> {

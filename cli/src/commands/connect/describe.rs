@@ -167,19 +167,10 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
         }
     }
 
-    // Only the lag needs a client. Each `Err` from here on is the text that is shown instead of the lag.
-    let mut client = context.optional_client().await.ok_or("no broker is selected, or none answers");
-    if client.is_ok()
-        && let Some(id) = context.other_cluster_of(&connect).await
-    {
-        context.warn(&format!(
-            "warning: the workers belong to Kafka cluster {id}, which is not the selected one"
-        ));
-        client = Err("the workers belong to another cluster");
-    }
-
+    let client = client_for_lag(&connect, context).await;
     for connector in connectors {
         let summary = connector.summary();
+        // The error is the text that is shown instead of the lag. A connector without a group shows neither.
         let lag = match (&summary.group, &client) {
             (None, _) => Err(String::new()),
             (Some(_), Err(reason)) => Err(format!("unknown: {reason}")),
@@ -198,6 +189,18 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
         });
     }
     context.show(&report)
+}
+
+/// Returns a client of the cluster that the workers belong to, or the reason why there is none.
+async fn client_for_lag(connect: &Connect, context: &mut Context) -> Result<Client, &'static str> {
+    let client = context.optional_client().await.ok_or("no broker is selected, or none answers")?;
+    if let Some(id) = context.other_cluster_of(connect).await {
+        context.warn(&format!(
+            "warning: the workers belong to Kafka cluster {id}, which is not the selected one"
+        ));
+        return Err("the workers belong to another cluster");
+    }
+    Ok(client)
 }
 
 /// Returns the lag of a sink's group, or the reason why it has none.

@@ -215,18 +215,27 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
     }
 
     if args.to_archive.as_deref().is_some_and(|path| path.as_os_str() == "-") {
-        let problem = if args.verify {
-            "--verify needs an archive in a file"
-        } else if args.change.dry_run {
-            return Ok(());
-        } else if context.io.stdout_is_terminal {
-            "an archive is not written to a terminal"
-        } else if context.view.format != crate::output::Format::default() {
-            "-o does not work with an archive on standard output"
-        } else {
-            return Ok(());
-        };
-        return Err(CliError::usage(problem).hint("use --to-archive FILE"));
+        check_archive_on_stdout(args, context)?;
+    }
+    Ok(())
+}
+
+/// Rejects what conflicts with an archive on standard output.
+fn check_archive_on_stdout(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
+    let conflict = |problem: &str| Err(CliError::usage(problem).hint("use --to-archive FILE"));
+    if args.verify {
+        return conflict("--verify needs an archive in a file");
+    }
+
+    // A dry run writes no archive.
+    if args.change.dry_run {
+        return Ok(());
+    }
+    if context.io.stdout_is_terminal {
+        return conflict("an archive is not written to a terminal");
+    }
+    if context.view.format != crate::output::Format::default() {
+        return conflict("-o does not work with an archive on standard output");
     }
     Ok(())
 }

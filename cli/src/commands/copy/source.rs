@@ -161,26 +161,20 @@ async fn of_archive(
     selection: Selection,
     context: &mut Context,
 ) -> Result<Source, CliError> {
-    if path.as_os_str() == "-" && context.io.stdin_is_terminal {
-        return Err(CliError::usage("an archive is not read from a terminal").hint("use --from-archive FILE"));
-    }
-    let name = if path.as_os_str() == "-" { "standard input".to_owned() } else { path.display().to_string() };
-    let file = regular_file(path, context).await;
-    let file = file.map_err(|error| CliError::usage(format!("cannot read {name}")).caused_by(error))?;
-    let archive = match args.salvage || args.list {
-        true => Archive::salvage(file, &name, context).await?,
-        false => Archive::open(file, &name, context).await?,
-    };
+    let archive_name =
+        if path.as_os_str() == "-" { "standard input".to_owned() } else { path.display().to_string() };
+    let archive = open_archive(args, path, &archive_name, context).await?;
 
     let excluded = excluded(args, &archive.contents.topics.keys().collect::<Vec<_>>(), context);
     let patterns = args.topics.patterns(context)?;
-    let is_archived = |name: &str| archive.contents.topics.contains_key(name);
-    let missing = patterns.iter().filter(|(text, pattern)| pattern.is_literal() && !is_archived(text));
-    let unknown_topic = |topic: &String| {
-        Failure::new("UNKNOWN_TOPIC", topic, format!("{name} has no topic \"{topic}\""))
-            .hint("--list without a topic shows those that it has")
-    };
-    let failures: Vec<Failure> = missing.map(|(topic, _)| unknown_topic(topic)).collect();
+    let mut failures = Vec::new();
+    for (topic, pattern) in &patterns {
+        if pattern.is_literal() && !archive.contents.topics.contains_key(topic) {
+            let failure =
+                Failure::new("UNKNOWN_TOPIC", topic, format!("{archive_name} has no topic \"{topic}\""));
+            failures.push(failure.hint("--list without a topic shows those that it has"));
+        }
+    }
 
     let is_named = |name: &str| patterns.iter().any(|(text, pattern)| pattern.is_literal() && text == name);
     let is_selected = |name: &str| {
@@ -188,13 +182,13 @@ async fn of_archive(
         matches && !excluded.contains(name)
     };
     // A topic that a later one has replaced is restored only if the user names it.
-    let mut left_out = BTreeSet::new();
+    let mut replaced = BTreeSet::new();
     if !args.list {
         let unnamed = archive.contents.topics.iter().filter(|(name, _)| is_selected(name) && !is_named(name));
-        left_out = report_deleted(unnamed.map(|(name, topic)| (name, topic.state)), context);
+        replaced = report_deleted(unnamed.map(|(name, topic)| (name, topic.state)), context);
     }
 
-    let is_wanted = |name: &str| is_selected(name) && !left_out.contains(name);
+    let is_wanted = |name: &str| is_selected(name) && !replaced.contains(name);
     let mut source = Source::of_archive(archive, &is_wanted, selection).await?;
     // An empty list of names on standard input is not an error.
     let is_empty_list = patterns.is_empty() && !args.topics.is_empty();
@@ -203,6 +197,26 @@ async fn of_archive(
     }
     source.failures.splice(0..0, failures);
     Ok(source)
+}
+
+/// Opens an archive, which messages call `name`. With `--salvage` or `--list`, it may be damaged.
+async fn open_archive(
+    args: &CopyArgs,
+    path: &Path,
+    name: &str,
+    context: &mut Context,
+) -> Result<Archive, CliError> {
+    if path.as_os_str() == "-" && context.io.stdin_is_terminal {
+        return Err(CliError::usage("an archive is not read from a terminal").hint("use --from-archive FILE"));
+    }
+
+    let file = regular_file(path, context).await;
+    let file = file.map_err(|error| CliError::usage(format!("cannot read {name}")).caused_by(error))?;
+    if args.salvage || args.list {
+        Ok(Archive::salvage(file, name, context).await?)
+    } else {
+        Ok(Archive::open(file, name, context).await?)
+    }
 }
 
 /// Warns of the topics of a restore that their source has deleted. Returns those that a later topic has replaced, which are

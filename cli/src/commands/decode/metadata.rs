@@ -31,11 +31,11 @@ const AT_ONCE: i32 = 8 << 20;
 /// Number of empty responses in a row after which the missing records are considered lost.
 const IDLE_MAX: u32 = 40;
 
-/// Active controller with the high watermark at the start.
+/// Active controller with the highest high watermark seen so far.
 struct Leader {
     address: Address,
     epoch: LeaderEpoch,
-    end: Offset,
+    high_watermark: Offset,
 }
 
 /// Remaining range to print.
@@ -45,7 +45,7 @@ struct OffsetBounds {
     /// Latest timestamp, exclusive.
     until_ms: Option<i64>,
     /// Maximum number of records.
-    left: Option<u64>,
+    records_left: Option<u64>,
     is_json: bool,
 }
 
@@ -59,12 +59,13 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
     let window = window(args)?;
     let client = context.client().await?;
     let leader = leader(&client).await?;
-    let from = first(window.start, leader.end)?;
+    let from = first(window.start, leader.high_watermark)?;
     let until = match window.until {
         Some(Until::Offset(offset)) => Some(Offset(offset)),
-        Some(Until::End) => Some(leader.end),
+        Some(Until::End) => Some(leader.high_watermark),
+        // An end time is compared with each record instead.
         Some(Until::Timestamp(_)) | None if args.follow => None,
-        Some(Until::Timestamp(_)) | None => Some(leader.end),
+        Some(Until::Timestamp(_)) | None => Some(leader.high_watermark),
     };
     let bounds = OffsetBounds {
         since_ms: match window.start {
@@ -75,7 +76,7 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
             Some(Until::Timestamp(ms)) => Some(ms),
             _ => None,
         },
-        left: args.count,
+        records_left: args.count,
         is_json: args.json,
     };
 
@@ -131,8 +132,8 @@ async fn leader(client: &Client) -> Result<Leader, CliError> {
         CliError::failed(format!("the brokers do not report the address of controller {id}"))
             .hint("specify the controllers with --bootstrap-controller HOST:PORT")
     })?;
-    let end = quorum.high_watermark.unwrap_or_default();
-    Ok(Leader { address, epoch, end })
+    let high_watermark = quorum.high_watermark.unwrap_or_default();
+    Ok(Leader { address, epoch, high_watermark })
 }
 
 /// Reads and prints records up to an offset, or without an end. Follows a change of the active controller, and skips records
@@ -146,20 +147,23 @@ async fn print_records(
     context: &mut Context,
 ) -> Result<(), CliError> {
     let mut idle_reads = 0;
-    while until.is_none_or(|until| from < until) && bounds.left != Some(0) {
+    while until.is_none_or(|until| from < until) && bounds.records_left != Some(0) {
         let wanted = MetadataLogRequest {
             epoch: leader.epoch,
             from,
             last_epoch: leader.epoch,
-            high_watermark: Some(leader.end),
+            high_watermark: Some(leader.high_watermark),
             max_wait: WAIT,
             max_bytes: AT_ONCE,
         };
         let before = from;
         match client.read_metadata_log(&leader.address, &wanted).await? {
             MetadataLogResponse::Part { batches, high_watermark, .. } => {
-                leader.end = high_watermark.unwrap_or(leader.end).max(leader.end);
-                let end = until.map_or(leader.end, |until| until.min(leader.end));
+                if let Some(reported) = high_watermark {
+                    leader.high_watermark = leader.high_watermark.max(reported);
+                }
+                // Records above the high watermark are not committed yet.
+                let end = until.map_or(leader.high_watermark, |until| until.min(leader.high_watermark));
                 from = print(&batches, from, end, &mut bounds, context)?;
                 context.io.flush()?;
             }
@@ -170,12 +174,12 @@ async fn print_records(
             }
             MetadataLogResponse::Snapshot { .. } | MetadataLogResponse::Diverged(_) => {
                 return Err(CliError::failed(format!("the metadata log has no offset {from}"))
-                    .hint(format!("it ends at {}", leader.end)));
+                    .hint(format!("it ends at {}", leader.high_watermark)));
             }
             MetadataLogResponse::Moved { .. } => {
-                let end = leader.end;
+                let committed = leader.high_watermark;
                 leader = self::leader(client).await?;
-                leader.end = leader.end.max(end);
+                leader.high_watermark = leader.high_watermark.max(committed);
             }
         }
 
@@ -187,8 +191,8 @@ async fn print_records(
     Ok(())
 }
 
-/// Prints the records of batches within a range of offsets, and returns the next offset. Counts `bounds.left` down, and
-/// sets it to zero at the end of the time range, which stops the caller.
+/// Prints the records of batches within a range of offsets, and returns the next offset. Counts `bounds.records_left`
+/// down, and sets it to zero at the end of the time range, which stops the caller.
 fn print(
     bytes: &[u8],
     from: Offset,
@@ -213,18 +217,18 @@ fn print(
         let payload = batch.payload(Limit::default()).map_err(|error| broken(error.to_string()))?;
         for record in payload.records() {
             let record = record.map_err(|error| broken(error.to_string()))?;
-            if record.offset < from || record.offset >= end {
+            let is_in_offset_range = (from..end).contains(&record.offset);
+            let is_too_early = bounds.since_ms.is_some_and(|since| record.timestamp_ms < since);
+            if !is_in_offset_range || is_too_early {
                 continue;
             }
-            if bounds.since_ms.is_some_and(|since| record.timestamp_ms < since) {
-                continue;
-            }
-            if bounds.left == Some(0) || bounds.until_ms.is_some_and(|until| record.timestamp_ms >= until) {
-                bounds.left = Some(0);
+            let is_too_late = bounds.until_ms.is_some_and(|until| record.timestamp_ms >= until);
+            if is_too_late || bounds.records_left == Some(0) {
+                bounds.records_left = Some(0);
                 return Ok(next);
             }
 
-            let shown = ConsumedRecord {
+            let record = ConsumedRecord {
                 topic: TOPIC.into(),
                 partition: PartitionId(0),
                 offset: record.offset,
@@ -234,17 +238,20 @@ fn print(
                 value: record.value.map(bytes::Bytes::copy_from_slice),
                 headers: Vec::new(),
             };
-            let shown = shown.borrow();
-            if bounds.is_json {
-                let line = record_decode::json(&shown).map_err(CliError::json)?;
-                context.io.print(line)?;
-            } else {
-                context.io.print(record_decode::text(&shown))?;
-            }
-            bounds.left = bounds.left.map(|left| left - 1);
+            print_record(&record, bounds.is_json, context)?;
+            bounds.records_left = bounds.records_left.map(|left| left - 1);
         }
     }
     Ok(next)
+}
+
+fn print_record(record: &ConsumedRecord, is_json: bool, context: &mut Context) -> Result<(), CliError> {
+    let record = record.borrow();
+    if is_json {
+        context.io.print(record_decode::json(&record).map_err(CliError::json)?)
+    } else {
+        context.io.print(record_decode::text(&record))
+    }
 }
 
 #[cfg(test)]

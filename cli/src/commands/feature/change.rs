@@ -96,29 +96,31 @@ async fn run(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let levels = levels(&client).await?;
+    let current_levels = levels(&client).await?;
     let wanted = match wanted.release {
-        Some(release) => of_release(release, &levels, kind),
+        Some(release) => of_release(release, &current_levels, kind),
         None => wanted.features.clone(),
     };
     refuse_conflicts(&wanted)?;
-    let rows = rows(&wanted, &levels, kind)?;
+    let rows = rows(&wanted, &current_levels, kind)?;
 
     let level = |row: &FeatureChangeRow| FeatureLevel {
         name: row.name.clone(),
         before: row.before,
         after: row.after,
     };
-    let levels: Vec<FeatureLevel> = rows.iter().map(level).collect();
-    let min_isr_change = client.without_gaps(keep_min_isr(&client, &levels)).await;
-    let mut changes = Vec::from_iter(min_isr_change);
-    let upgrade = Change::SetFeatures(kind, levels);
-    if !changes.is_empty() {
+    let level_changes: Vec<FeatureLevel> = rows.iter().map(level).collect();
+    let min_isr_change = client.without_gaps(keep_min_isr(&client, &level_changes)).await;
+    let feature_change = Change::SetFeatures(kind, level_changes);
+
+    let mut changes = Vec::new();
+    if let Some(min_isr_change) = min_isr_change {
         // An upgrade that the cluster rejects should leave no config behind.
-        kr_ops::send::validate(&client, std::slice::from_ref(&upgrade)).await?;
+        kr_ops::send::validate(&client, std::slice::from_ref(&feature_change)).await?;
         context.note("min.insync.replicas of the brokers becomes a setting of the whole cluster, so that the upgrade keeps it");
+        changes.push(min_isr_change);
     }
-    changes.push(upgrade);
+    changes.push(feature_change);
 
     let reviewed = change::review(context, Intent { changes, ..Intent::default() }).await?;
     let mut report = Report::of(rows);

@@ -92,60 +92,74 @@ pub(super) fn page(root: &Command, command: &Command) -> ManPage {
     let name = line_of(command).replace(' ', "-");
     let is_root = name == "kr";
     // Only kr(1) shows the global options.
-    let mut own =
+    let mut shown =
         command.clone().mut_args(|arg| if arg.is_global_set() && !is_root { arg.hide(true) } else { arg });
     let about = command.get_long_about().or(command.get_about()).map(ToString::to_string).unwrap_or_default();
     // The first paragraph is already in the NAME section.
     let description = about.split_once("\n\n").map_or(about.as_str(), |(_, rest)| rest);
 
-    let mut start = Roff::new();
-    start.control("SH", ["SYNOPSIS"]);
-    for usage in own.render_usage().to_string().trim_start_matches("Usage:").lines() {
-        start
-            .text([bold(line_of(command)), roman(usage.trim().trim_start_matches(line_of(command)))])
-            .control("br", []);
-    }
-    start.control("SH", ["DESCRIPTION"]).text([roman(description)]);
-
-    let mut end = Roff::new();
-    add_examples(command, &mut end);
-    if is_root {
-        for (title, terms) in REFERENCE {
-            end.control("SH", [title]);
-            for (term, meaning) in terms {
-                end.control("TP", []).text([bold(*term)]).text([roman(*meaning)]);
-            }
-        }
-    }
-    end.control("SH", ["SEE ALSO"]).text([roman(related_pages(root, command, description).join(", "))]);
-    if !is_root {
-        end.control("PP", [])
-            .text([roman("kr(1) has the global options, such as -b and -c, and the exit codes.")]);
-    }
-
+    let opening = opening_sections(line_of(command), &shown.render_usage().to_string(), description);
+    let closing = closing_sections(root, command, description);
     // An empty date would be left out, and the later fields would move.
-    let man = Man::new(own)
+    let man = Man::new(shown)
         .title(&name)
         .date(" ")
         .source(concat!("kr ", env!("CARGO_PKG_VERSION")))
         .manual("kr manual");
-    let mut text = Vec::new();
-    let written = (|| {
-        man.render_title(&mut text)?;
-        man.render_name_section(&mut text)?;
-        start.to_writer(&mut text)?;
-        if command.has_subcommands() {
-            man.render_subcommands_section(&mut text)?;
-        }
-        man.render_options_section(&mut text)?;
-        end.to_writer(&mut text)
-    })();
-    written.expect("writing to memory does not fail");
+    let text = render(&man, command, &opening, &closing).expect("writing to memory does not fail");
 
-    // Each part begins with the same definitions.
+    // Each part begins with the same definitions, which the page needs only once.
     let preamble = Roff::new().render();
     let body = String::from_utf8_lossy(&text).replace(&preamble, "");
     ManPage { file: format!("{name}.1"), text: (preamble + &body).into_bytes() }
+}
+
+/// Returns the sections before the options: SYNOPSIS and DESCRIPTION. `line` has the words of the command.
+fn opening_sections(line: &str, usage: &str, description: &str) -> Roff {
+    let mut roff = Roff::new();
+    roff.control("SH", ["SYNOPSIS"]);
+    for form in usage.trim_start_matches("Usage:").lines() {
+        let arguments = form.trim().trim_start_matches(line);
+        roff.text([bold(line), roman(arguments)]).control("br", []);
+    }
+    roff.control("SH", ["DESCRIPTION"]).text([roman(description)]);
+    roff
+}
+
+/// Returns the sections after the options: notes, examples, the reference of kr(1), and SEE ALSO.
+fn closing_sections(root: &Command, command: &Command, description: &str) -> Roff {
+    let is_root = line_of(command) == "kr";
+    let mut roff = Roff::new();
+    add_examples(command, &mut roff);
+    if is_root {
+        for (title, terms) in REFERENCE {
+            roff.control("SH", [title]);
+            for (term, meaning) in terms {
+                roff.control("TP", []).text([bold(*term)]).text([roman(*meaning)]);
+            }
+        }
+    }
+
+    roff.control("SH", ["SEE ALSO"]).text([roman(related_pages(root, command, description).join(", "))]);
+    if !is_root {
+        roff.control("PP", [])
+            .text([roman("kr(1) has the global options, such as -b and -c, and the exit codes.")]);
+    }
+    roff
+}
+
+/// Renders the parts of a page in their order.
+fn render(man: &Man, command: &Command, opening: &Roff, closing: &Roff) -> std::io::Result<Vec<u8>> {
+    let mut text = Vec::new();
+    man.render_title(&mut text)?;
+    man.render_name_section(&mut text)?;
+    opening.to_writer(&mut text)?;
+    if command.has_subcommands() {
+        man.render_subcommands_section(&mut text)?;
+    }
+    man.render_options_section(&mut text)?;
+    closing.to_writer(&mut text)?;
+    Ok(text)
 }
 
 /// Adds the text after the options of the help: notes, and then the examples.
