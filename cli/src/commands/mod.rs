@@ -434,6 +434,7 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
         | Command::Decode(_)
         | Command::Perf(_)
         | Command::Produce(_)
+        | Command::Topic(TopicOrRecordsCommand::Consume(_) | TopicOrRecordsCommand::Produce(_))
         | Command::Resend(_)
         | Command::Tui(_) => run_to_the_end(command, context).await,
         command => {

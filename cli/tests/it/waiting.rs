@@ -1,5 +1,7 @@
 //! Tests that commands stop waiting for a cluster after their timeout or an interrupt.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use kr_test_support::fake::Reply;
@@ -31,6 +33,25 @@ fn interrupted_member_does_not_wait_for_an_unresponsive_coordinator() {
         follower.signal_until_exit(Signal::INT, Duration::from_secs(60)),
         "a second signal ends the process"
     );
+}
+
+#[test]
+fn interrupted_member_leaves_its_group_under_both_names_of_the_command() {
+    const LEAVE_GROUP: i16 = 13;
+    for command in [&["consume"][..], &["topic", "consume"]] {
+        let cluster = cluster();
+        let has_left = Arc::new(AtomicBool::new(false));
+        let seen_leave = Arc::clone(&has_left);
+        cluster.script(move |seen, _| {
+            seen_leave.fetch_or(seen.header.api_key == LEAVE_GROUP, Ordering::Relaxed);
+            None
+        });
+
+        let mut follower = Started::new(&cluster, &[command, &["t", "-g", "g", "-F", "--commit"]].concat());
+        follower.read_lines(3);
+        assert_eq!(follower.end(Signal::INT), Some(130));
+        assert!(has_left.load(Ordering::Relaxed), "{command:?}");
+    }
 }
 
 #[test]

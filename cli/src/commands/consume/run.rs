@@ -298,7 +298,9 @@ impl Run {
         flushed?;
         committed?;
         if let Err(error) = left {
-            context.note(&format!("waiting for the previous session of this member to expire: {error}"));
+            context.note(&format!(
+                "cannot leave the group, so this member stays until its session expires: {error}"
+            ));
         }
         Ok(end)
     }
