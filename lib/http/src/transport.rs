@@ -61,6 +61,8 @@ struct Rotation {
     server_count: usize,
     /// Total time for which each server has not responded, by its index.
     waited: Vec<Duration>,
+    /// True if an attempt has failed in a way that leaves open whether it was carried out.
+    may_have_been_done: bool,
 }
 
 /// Result of asking each server once.
@@ -198,7 +200,8 @@ impl Transport {
     /// server. That server is asked first the next time. After temporary failures, a call that may be retried gets further
     /// rounds within the time limit.
     async fn send(&self, call: &Call, limit: TimeLimit) -> Result<(&ServiceUrl, Bytes), Error> {
-        if let Some(operation) = (self.api.operation)(call) {
+        let operation = (self.api.operation)(call);
+        if let Some(operation) = operation {
             let admitted = self.options.guard.check(operation);
             admitted.map_err(|refusal| Error::new(ErrorKind::Refused, refusal.to_string()))?;
         }
@@ -207,16 +210,20 @@ impl Transport {
             Some(index) => (1, index),
             None => (self.servers.len(), self.preferred.load(Ordering::Relaxed)),
         };
-        let mut rotation = Rotation { first, server_count, waited: vec![Duration::ZERO; self.servers.len()] };
+        let waited = vec![Duration::ZERO; self.servers.len()];
+        let mut rotation = Rotation { first, server_count, waited, may_have_been_done: false };
         let mut pauses = PAUSES_MS.into_iter().map(Duration::from_millis);
-        let mut may_have_been_done = false;
         loop {
             let failures = match self.send_round(call, limit, &mut rotation).await {
+                // The earlier attempt of a change can be the very reason why this one is rejected.
+                Round::Final(Err(error)) if operation.is_some() && rotation.may_have_been_done => {
+                    return Err(error.with_unknown_outcome());
+                }
                 Round::Final(outcome) => return outcome,
                 Round::AllFailed(failures) => failures,
             };
 
-            may_have_been_done |= failures.iter().any(|error| error.may_have_been_done);
+            let may_have_been_done = rotation.may_have_been_done;
             let is_busy = failures.iter().any(|error| error.kind == ErrorKind::Busy);
             let may_retry = call.is_retried && failures.iter().any(Error::is_temporary);
             // A busy server gets further rounds after the usual pauses are used up.
@@ -251,7 +258,10 @@ impl Transport {
                 Err(error) if error.may_have_been_done && call.method == Method::DELETE => {
                     return Round::Final(Err(error));
                 }
-                Err(error) if error.is_temporary() || error.kind == ErrorKind::Tls => failures.push(error),
+                Err(error) if error.is_temporary() || error.kind == ErrorKind::Tls => {
+                    rotation.may_have_been_done |= error.may_have_been_done;
+                    failures.push(error);
+                }
                 outcome => {
                     self.preferred.store(index, Ordering::Relaxed);
                     return Round::Final(outcome.map(|body| (&server.url, body)));

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 
 use kr_client::Options;
 use kr_client::safety::Guard;
-use kr_schema::SchemaId;
+use kr_schema::{Level, SchemaId};
 use serde_json::json;
 
 use crate::{Deleted, ErrorKind, Listing, Registry};
@@ -204,6 +204,26 @@ async fn deletion_needs_consent_and_is_never_repeated() {
     registry.guard().consent(kr_client::safety::Operation::SCHEMA_DELETE);
     assert!(registry.delete("a", None, false).await.unwrap_err().may_have_been_done());
     assert_eq!(server.requests(), ["DELETE /subjects/a Bearer t"]);
+}
+
+#[tokio::test]
+async fn rejection_after_a_lost_response_leaves_the_outcome_of_a_change_unknown() {
+    let rejecting_after = |first_status: u16| {
+        let attempts = AtomicUsize::new(0);
+        Scripted::start(move |_| match attempts.fetch_add(1, Ordering::Relaxed) {
+            0 => (first_status, String::new()),
+            _ => (422, json!({ "error_code": 42203, "message": "no" }).to_string()),
+        })
+    };
+
+    for (first_status, is_unknown) in [(504, true), (429, false)] {
+        let server = rejecting_after(first_status);
+        let error = client(&server.url, "").set_level(None, Some(Level::Full)).await.unwrap_err();
+        assert_eq!((error.kind(), error.may_have_been_done()), (ErrorKind::Rejected(42203), is_unknown));
+    }
+
+    let server = rejecting_after(504);
+    assert!(!client(&server.url, "").subjects(Deleted::Hidden).await.unwrap_err().may_have_been_done());
 }
 
 #[tokio::test]
