@@ -135,12 +135,9 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
 
 /// Adds the options that match a filter. Terms without an option are listed in a comment.
 fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) -> String {
-    let mut options = String::new();
+    let mut options: Vec<String> = Vec::new();
     let mut unsupported_terms = String::new();
-    // The command accepts only one name and one broker.
-    let mut has_name = matches!(scope, Some(Scope::Topic(_)));
-    let mut has_broker = false;
-
+    let has_topic = matches!(scope, Some(Scope::Topic(_)));
     let has_filter_options = matches!(screen, Screen::Topics | Screen::Partitions);
     for term in filter.split_whitespace().filter(|term| *term != "and") {
         let option = if has_filter_options { option(term) } else { None };
@@ -148,18 +145,20 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
             unsupported_terms.extend([" ", term]);
             continue;
         };
-
-        let is_name = option.starts_with("--regex");
-        let is_broker = option.starts_with("--broker");
-        if (is_name && has_name) || (is_broker && has_broker) {
-            unsupported_terms.extend([" ", term]);
-        } else if !options.contains(&option) {
-            options.extend([" ", &option]);
+        if options.contains(&option) {
+            continue;
         }
-        has_name |= is_name;
-        has_broker |= is_broker;
+
+        // The command accepts each option once, and no pattern beside the name of a topic.
+        let is_taken = options.iter().any(|earlier| flag_of(earlier) == flag_of(&option));
+        if is_taken || (has_topic && flag_of(&option) == "--regex") {
+            unsupported_terms.extend([" ", term]);
+        } else {
+            options.push(option);
+        }
     }
 
+    let options: String = options.iter().flat_map(|option| [" ", option]).collect();
     let list = match scope {
         Some(Scope::Topic(name)) if screen == Screen::Partitions => with_operand(command, name, &options),
         _ => format!("{command}{options}"),
@@ -169,6 +168,11 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
     } else {
         format!("{list}  # without the filter{unsupported_terms}")
     }
+}
+
+/// Returns an option without its value.
+fn flag_of(option: &str) -> &str {
+    option.split_once([' ', '=']).map_or(option, |(flag, _)| flag)
 }
 
 /// Returns a command with a name and options. The name comes last if it looks like an option.

@@ -31,8 +31,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 /// Formats the path as `Topics > orders > 7`. If there is little room, long names are shortened.
 fn path(model: &Model, room: usize) -> String {
     let symbols = model.theme.symbols();
-    let second_to_last = model.path.iter().rev().nth(1);
-    let mut words: Vec<String> = model.path.iter().map(|page| page_name(page, second_to_last)).collect();
+    let previous_pages = std::iter::once(None).chain(model.path.iter().map(Some));
+    let mut words: Vec<String> =
+        model.path.iter().zip(previous_pages).map(|(page, previous)| page_name(page, previous)).collect();
 
     let separators_width = " > ".len() * (words.len() - 1);
     let words_width: usize = words.iter().map(|word| columns_of(word)).sum();
@@ -44,8 +45,8 @@ fn path(model: &Model, room: usize) -> String {
     words.join(&format!(" {} ", symbols.step))
 }
 
-/// Returns the name of a page in the path. It leaves out a topic or partition that the second to last page already names.
-fn page_name(page: &Page, second_to_last: Option<&Page>) -> String {
+/// Returns the name of a page in the path. It leaves out a topic or partition that the previous page already names.
+fn page_name(page: &Page, previous: Option<&Page>) -> String {
     match page {
         Page::List { screen, scope: None } => screen.name().to_owned(),
         Page::List { screen, scope: Some(scope) } => {
@@ -59,7 +60,7 @@ fn page_name(page: &Page, second_to_last: Option<&Page>) -> String {
         Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
         Page::Detail(Entity::Voter(id)) => format!("node {id}"),
         Page::Detail(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
-        Page::Detail(Entity::Partition(topic_partition)) => match second_to_last {
+        Page::Detail(Entity::Partition(topic_partition)) => match previous {
             Some(Page::List { scope: Some(Scope::Topic(_)), .. }) => topic_partition.partition.to_string(),
             _ => topic_partition.to_string(),
         },
@@ -67,7 +68,7 @@ fn page_name(page: &Page, second_to_last: Option<&Page>) -> String {
         Page::Detail(Entity::Acl(acl)) => acl.to_string(),
         Page::Detail(Entity::Event(number)) => format!("event {number}"),
         Page::Detail(Entity::Record(_, offset)) => format!("offset {offset}"),
-        Page::Detail(Entity::Records(source)) => match second_to_last {
+        Page::Detail(Entity::Records(source)) => match previous {
             Some(Page::Detail(Entity::Partition(_))) if source.partition.is_some() => "records".to_owned(),
             _ => format!("records of {source}"),
         },

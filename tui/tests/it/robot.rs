@@ -414,6 +414,10 @@ fn every_screen_shows_the_equivalent_command() {
             "kr partition list --include-internal --leader 3  # without the filter part=1",
         ),
         (
+            "5 / l e a d e r = 1 2 space l e a d e r = 1 enter",
+            "kr partition list --include-internal --leader 12  # without the filter leader=1",
+        ),
+        (
             "5 / i s r ~ 3 space m o v e d enter",
             "kr partition list --include-internal  # without the filter isr~3 moved",
         ),
