@@ -161,7 +161,8 @@ fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
         Some('x') => {
             let digits: String = chars.by_ref().take(2).collect();
             match u8::from_str_radix(&digits, 16) {
-                Ok(byte) if digits.len() == 2 => byte,
+                // `from_str_radix` also accepts a sign.
+                Ok(byte) if digits.len() == 2 && !digits.starts_with('+') => byte,
                 _ => return Err(format!("\\x{digits} is not a byte: use two hex digits")),
             }
         }

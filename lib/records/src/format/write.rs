@@ -482,7 +482,7 @@ mod tests {
 
     #[test]
     fn invalid_modifier_is_rejected() {
-        for format in ["%v{go}", "%o{base64}", "%v{unpack[z]}", "%a", "%a{z}"] {
+        for format in ["%v{go}", "\\x+5", "%o{base64}", "%v{unpack[z]}", "%a", "%a{z}"] {
             assert!(RecordWriter::parse(format, DataStyle::default()).is_err(), "{format}");
         }
     }
