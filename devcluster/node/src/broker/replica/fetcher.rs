@@ -513,7 +513,6 @@ impl ReplicaDriver<'_> {
     /// diverges. Returns `false` only if the batches are invalid. A storage error is handled here.
     fn copy_records(&mut self, key: PartitionKey, answer: &FetchPartitionResponse) -> bool {
         let Some(partition) = self.replicas.touch(key) else { return true };
-        let label = format!("{}-{}", partition.topic, key.partition);
         let recovery_point = partition.log.recovery_point();
 
         // The checkpoint must be written even after a failure, so the result is handled afterwards.
@@ -530,6 +529,7 @@ impl ReplicaDriver<'_> {
             }
             None => append_from_leader(partition, answer, self.env.now),
         };
+        let result = result.map_err(|error| (format!("{}-{}", partition.topic, key.partition), error));
         let was_truncated = partition.log.recovery_point() < recovery_point;
         if was_truncated {
             self.checkpoint_truncation();
@@ -537,12 +537,12 @@ impl ReplicaDriver<'_> {
 
         match result {
             Ok(()) => true,
-            Err(AppendError::Storage(error)) => {
+            Err((label, AppendError::Storage(error))) => {
                 self.storage_failed(&error, &format!("write the log of {label}"));
                 true
             }
             // Corrupt or unexpected batches are fetched again after a pause.
-            Err(error) => {
+            Err((label, error)) => {
                 self.env.log(
                     crate::output::Level::Warn,
                     format!("fetched batch of {label} was not appended: {error}"),
