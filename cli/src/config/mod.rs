@@ -478,7 +478,8 @@ struct Layers<'a> {
 }
 
 impl Layers<'_> {
-    /// Returns the brokers, in the order of precedence that [`Config::load`] describes, and the context that applies.
+    /// Returns the brokers and the context that applies. The brokers are the first of: `-b`, the context of `-c`, properties
+    /// and variables, the context of `$KR_CONTEXT`, and the fallbacks.
     ///
     /// `named` is the context of `-c`, of `$KR_CONTEXT`, or else the current one of the file. `from_properties` is
     /// the value of `bootstrap.servers` in the properties.
@@ -499,21 +500,22 @@ impl Layers<'_> {
             let servers = SourcedValue { value: self.global.bootstrap.clone(), source };
             return Ok(SelectedCluster { servers, context: explicit_context });
         }
-        if self.global.context.is_some()
-            && let Some(context) = explicit_context
-        {
+        let is_context_on_command_line = self.global.context.is_some();
+        if is_context_on_command_line && let Some(context) = explicit_context {
             return Ok(SelectedCluster::of_context(context));
         }
         if let Some(servers) = self.servers_of_properties_or_variables(from_properties)? {
             return Ok(SelectedCluster { servers, context: explicit_context });
         }
 
+        // Only from here on does `$KR_CONTEXT` choose the brokers, so an empty one has done no harm so far.
         self.refuse_empty("KR_CONTEXT", "the name of a context")?;
         if let Some(context) = explicit_context {
             return Ok(SelectedCluster::of_context(context));
         }
 
-        // Falling back to the current context could send a change to the wrong cluster.
+        // Falling back to the current context could send a change to the wrong cluster. With the addresses of
+        // controllers, the user has named the cluster, and the file needs no brokers.
         if let Some(file) = &self.global.command_config
             && self.global.bootstrap_controllers.is_empty()
         {

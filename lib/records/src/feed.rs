@@ -146,8 +146,10 @@ impl RecordFeed {
         })
     }
 
-    /// Moves the record out of `input`, encodes it, waits for the rate limit and adds it to `reservation`, which is renewed if
-    /// it is full. A record that is too large returns [`Progress::Failed`]; an error ends the command.
+    /// Moves the record out of `input`, encodes it, warns if it does not fit its topic's schema, waits for the rate limit
+    /// and adds it to `reservation`, which is renewed if it is full.
+    ///
+    /// A record that is too large returns [`Progress::Failed`]; an error ends the command.
     async fn send(
         &mut self,
         input: &mut Input,
@@ -172,6 +174,7 @@ impl RecordFeed {
         if let Some(encoding) = input.encoding {
             warn(origin, FeedWarning::Encoding(encoding));
         }
+        // The registry is asked once for the keys and once for the values of a topic. `check` marks a field as checked.
         while let Some(field) = self.advisor.unchecked(&record, &input.marks) {
             if let Some(warning) = Box::pin(self.advisor.check(&record.topic, field)).await {
                 warn(origin, FeedWarning::Schema(warning));
@@ -197,8 +200,9 @@ impl RecordFeed {
         {
             return Ok(Progress::Sent(size, reservation.push(record)));
         }
-        if reservation.take().is_some() {
-            // The producer runs on this thread too.
+        if let Some(full) = reservation.take() {
+            // This passes its records to the producer, which runs on this thread and needs a turn to send them.
+            drop(full);
             tokio::task::yield_now().await;
         }
         let new = self.producer.reserve(size.bytes.max(RESERVED_BYTES)).await?;

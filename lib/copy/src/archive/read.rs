@@ -111,8 +111,9 @@ impl Archive {
     /// the archive is salvaged: it then becomes a hole. Also notes the partitions that end before their planned offset.
     pub(crate) async fn scan(mut self, until: u64, observer: &mut dyn Observer) -> Result<Self, OpsError> {
         let mut frames = self.records()?.frames;
+        // `self.length` grows with each checked frame. It is 0 before the first one, which follows the start of the file.
         while self.length < until {
-            let start = self.length.max(START_BYTES as u64);
+            let frame_start = self.length.max(START_BYTES as u64);
             let added = match frames.next() {
                 Ok(Some(frame)) => {
                     self.add(frame, frames.position).map_err(|reason| FrameError::Damaged(reason.to_owned()))
@@ -124,17 +125,13 @@ impl Archive {
             match added {
                 Ok(()) => {}
                 // A file system may leave zeros after a crash, which count as a cut.
-                Err(FrameError::Damaged(_)) if frames.has_only_zeros_from(start) => break,
+                Err(FrameError::Damaged(_)) if frames.has_only_zeros_from(frame_start) => break,
                 Err(FrameError::Damaged(_)) if self.is_salvaged => {
-                    frames
-                        .skip_damage(self.length)
-                        .map_err(|error| unreadable(&self.name, start, FrameError::Io(error)))?;
-                    // Damage directly after a hole extends that hole.
-                    let adjacent = self.holes.last_key_value().filter(|(_, end)| **end == self.length);
-                    let hole_start = adjacent.map_or(self.length, |(start, _)| *start);
-                    self.holes.insert(hole_start, frames.position);
+                    let skipped = frames.skip_damage(self.length);
+                    skipped.map_err(|error| unreadable(&self.name, frame_start, FrameError::Io(error)))?;
+                    self.add_hole(self.length, frames.position);
                 }
-                Err(error) => return Err(unreadable(&self.name, start, error)),
+                Err(error) => return Err(unreadable(&self.name, frame_start, error)),
             }
             self.length = frames.position;
 
@@ -154,6 +151,15 @@ impl Archive {
         });
         self.incomplete = ranges.into_keys().collect();
         Ok(self)
+    }
+
+    /// Notes damaged bytes. Damage directly after a hole extends that hole.
+    fn add_hole(&mut self, start: u64, end: u64) {
+        let start = match self.holes.last_key_value() {
+            Some((&earlier_start, &earlier_end)) if earlier_end == start => earlier_start,
+            _ => start,
+        };
+        self.holes.insert(start, end);
     }
 
     /// Starts to read the records. Only one such reader can be used at a time.

@@ -1,5 +1,6 @@
 //! An archive as the source of a copy: the selected part of it, and all that this part is known to lack.
 
+use kr_client::admin::TopicPartition;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::Observer;
 use kr_ops::report::{Failure, Report};
@@ -23,21 +24,18 @@ impl Source {
         let mut contents = select(archive.contents.clone(), is_wanted, &selection);
         archive.narrow(&mut contents, selection.start, selection.stop).await?;
 
+        // Failures are parts of the selection that cannot be restored. Losses happened before, and are only reported.
         let mut failures = Vec::new();
         for (name, topic) in &contents.topics {
             failures.extend(selection.missing_partition(name, topic.partitions));
         }
         let mut losses = archive.losses(&contents, |part| selection.includes(part, is_wanted));
 
+        let selected_ranges = contents.ranges();
         let mut incomplete = archive.incomplete.clone();
-        incomplete.retain(|partition| contents.range_mut(partition).is_some());
-        let consequence = if archive.is_salvaged { "" } else { ", so its groups get no offsets" };
-        let kind = if selection.verifies { Kind::Condition } else { Kind::Failed };
+        incomplete.retain(|partition| selected_ranges.contains_key(partition));
         let mut damage = archive.damage();
-        for partition in &incomplete {
-            let message = format!("the archive has only a part of {partition}{consequence}");
-            damage.push(Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) });
-        }
+        damage.extend(incomplete.iter().map(|partition| partly_stored(partition, &archive, &selection)));
         // Salvaging accepts the damage: it is reported as a loss, and the partitions count as complete.
         if archive.is_salvaged {
             losses.extend(damage);
@@ -71,6 +69,15 @@ impl Source {
         }
         tally.report()
     }
+}
+
+/// Returns the failure for a partition whose records end before the offset that the last run had planned.
+fn partly_stored(partition: &TopicPartition, archive: &Archive, selection: &Selection) -> Failure {
+    let consequence = if archive.is_salvaged { "" } else { ", so its groups get no offsets" };
+    let message = format!("the archive has only a part of {partition}{consequence}");
+    // For a verification, missing records are its finding, which has an exit code of its own.
+    let kind = if selection.verifies { Kind::Condition } else { Kind::Failed };
+    Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) }
 }
 
 /// Returns the selected topics, partitions, configs and groups.

@@ -62,8 +62,12 @@ fn title(name: &str, problem: &GroupProblem) -> String {
 }
 
 /// Finds partitions in which the group makes no progress although it has nothing else to do.
+///
+/// The finding has the most specific explanation that the evidence supports: a quota that throttles the members, else a
+/// partition that is left behind while others move, else a list of the usual causes.
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let mut stalled = stalled_partitions(case);
+    // A partition whose owners work through a backlog elsewhere only waits for its turn.
     stalled.retain(|stalled| !stalled.is_waiting);
     if stalled.is_empty() {
         return None;

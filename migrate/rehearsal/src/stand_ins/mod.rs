@@ -126,6 +126,7 @@ impl StandIns {
         if has_files {
             other_files = adapt_security(&mut nodes, &mut tree, &password, layout, &mut replacements)?;
             rights::transfer(&mut nodes, &principals, original.model, &mut tree, &mut replacements)?;
+            // The user learns of every setting that was changed in a file of theirs.
             nodes.iter().for_each(|node| replacements.add_layer(&node.file));
         }
         write_dynamic_configs(&mut tree, &dynamic_configs, &nodes, &mut replacements)?;

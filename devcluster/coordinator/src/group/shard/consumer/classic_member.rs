@@ -120,6 +120,7 @@ impl GroupShard {
             request.group_instance_id.as_deref().and_then(|id| draft.group.static_member(id)).cloned();
         let member = joining_member(draft, request, member_id, instance_holder.as_deref())?;
 
+        // `subscribe` stores the updated member. A change of its subscription or of the assignor starts a new group epoch.
         let before = Before { member, assignor };
         let mut member = before.member.clone();
         update_member(&mut member, request, subscription, caller);
@@ -134,7 +135,8 @@ impl GroupShard {
             return draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster);
         }
 
-        // The group becomes a classic group, so no new target assignment is computed for it.
+        // The group becomes a classic group, so no new target assignment is computed for it. The member can move only
+        // towards one that is still current.
         if !draft.group.is_assignment_outdated() {
             draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster)?;
         }
