@@ -29,6 +29,20 @@ class RecordTests:
         self.kr("resend", "duplicate", "--record", "0:1", "--yes")
         self.assertEqual(b"4 5 6 7 8 9 5".split(), self.kr("consume", "duplicate").stdout.split())
 
+    def test_generated_records_are_measured_and_analyzed(self):
+        self.create("generated", 2, 3)
+        rows = self.items("perf", "-t", "generated", "-n", COUNT, "--size", 100, "--key", "hot", "--yes")
+        self.assertEqual({"write": COUNT, "end-to-end": COUNT, "read": COUNT}, {row["measure"]: row["records"] for row in rows})
+
+        analysis = self.item("topic", "analyze", "generated")
+        self.assertEqual([0, COUNT], sorted(row["offsets"] for row in analysis["partitions"]))
+        self.assertEqual([("hot", COUNT)], [(row["key"], row["records"]) for row in analysis["keys"]])
+        self.assertEqual(100, analysis["sizes"]["value_bytes"]["max"])
+
+    def test_temporary_topic_of_a_measurement_is_removed(self):
+        topic = self.items("perf", "-n", COUNT, "--yes")[0]["topic"]
+        until(f"{topic} is gone", lambda: topic not in [row["name"] for row in self.items("topic", "list")])
+
     def test_records_to_and_from_console_clients(self):
         self.create("console", 3, 3)
         written = []

@@ -17,7 +17,8 @@ KR = os.environ["KR_BIN"]
 def is_disk_full():
     """Returns true if the disk of the test clusters is so full that `kr` is right to report it, or about to be."""
     disk = shutil.disk_usage(tempfile.gettempdir())
-    return disk.free < disk.total * 0.07
+    # The warning begins at 85 percent.
+    return disk.free < disk.total * 0.17
 
 
 def without_full_disk(alarms):

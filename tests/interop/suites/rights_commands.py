@@ -4,6 +4,7 @@
 # `kr copy` and `kr resend` are tested in cli/tests/dev.
 NOT_COVERED = (
     "kr-completion",
+    "kr-connect",
     "kr-context-add",
     "kr-context-current",
     "kr-context-edit",
@@ -112,6 +113,7 @@ reassign status
 tail orders -p 0 -n 1
 throttle list
 token list
+topic analyze orders
 topic config diff orders
 topic config get orders
 topic describe orders
@@ -120,6 +122,7 @@ topic describe --regex .*s
 topic groups orders
 topic list
 topic list --at-min-isr
+topic list --unused 1s
 offset list orders
 topic producers orders
 txn describe hr-import
@@ -170,6 +173,8 @@ offset reset billing -t orders --to latest
 group reset billing --all-topics --to earliest
 logdir move spare-0@1:{directory}
 partition leaders elect orders-0 --preferred
+perf -n 1
+perf -t spare -n 1 --key k
 quorum add 9
 quorum remove 1
 quota set --user consumer producer_byte_rate=500000000
