@@ -9,7 +9,7 @@ import urllib.error
 import urllib.request
 
 import project
-from cluster import Cluster
+from cluster import Cluster, without_full_disk
 from kafka_tools import CACHE, java
 from screen import Screen
 from test_tunnels import free_port
@@ -137,7 +137,9 @@ class Workers:
 
         self.wait_for_lines(self.output, ["a", "b"])
         until("the sink has committed", lambda: self.item("connect", "describe", "archive")["lag"] == 0)
-        self.assertNotIn("archive", self.kr("explain"))
+        explained = self.cluster.kr("-c", "shop", "explain", "-o", "name", check=False)
+        causes = explained.stdout.split()
+        self.assertEqual((3 if causes else 0, []), (explained.returncode, without_full_disk(causes)), explained.stderr)
 
     def reset_offsets(self):
         self.kr("connect", "pause", "archive")
