@@ -75,6 +75,12 @@ fn run_seeds(options: &Options) -> bool {
         sum(|report| report.replaced_disks),
         sum(|report| report.has_removed_broker.into())
     );
+    println!(
+        "{} topics deleted with their records, {} restarts of all nodes, {} broker ids reused",
+        sum(|report| report.deleted_topics),
+        sum(|report| report.full_restarts),
+        sum(|report| report.reused_broker_ids)
+    );
     failed.is_empty()
 }
 
@@ -133,19 +139,7 @@ fn run(seed: u64, mode: Mode, mutant: Option<Mutant>, steps: Option<u64>, with_l
     ran.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()));
-        Report {
-            seed,
-            hash: 0,
-            events: 0,
-            virtual_us: 0,
-            records: 0,
-            voter_changes: 0,
-            truncated_voter_changes: 0,
-            replaced_disks: 0,
-            has_removed_broker: false,
-            failure: Some(format!("panicked: {}", text.unwrap_or_default())),
-            lines: Vec::new(),
-        }
+        Report { seed, failure: Some(format!("panicked: {}", text.unwrap_or_default())), ..Report::default() }
     })
 }
 

@@ -16,7 +16,7 @@ fn run(seed: u64, mode: Mode, mutant: Option<Mutant>) -> Report {
 #[test]
 fn invariants_hold_under_faults() {
     let mut empty = 0;
-    let mut changes = [0; 4];
+    let mut changes = [0; 7];
     for seed in SEEDS {
         let report = run(seed, Mode::Within, None);
         assert_eq!(report.failure, None, "seed {seed}: target/debug/kr-sim --seed {seed}");
@@ -25,10 +25,13 @@ fn invariants_hold_under_faults() {
         changes[1] += report.replaced_disks;
         changes[2] += usize::from(report.has_removed_broker);
         changes[3] += report.truncated_voter_changes;
+        changes[4] += report.deleted_topics;
+        changes[5] += report.full_restarts;
+        changes[6] += report.reused_broker_ids;
     }
     assert!(
         !changes.contains(&0),
-        "changes of voters, disks and brokers, and truncated changes: {changes:?}"
+        "changes of voters, disks and brokers, truncated changes, deleted topics, restarts and reused ids: {changes:?}"
     );
     // With short retention, all records of a short run can be deleted.
     assert!(empty * 10 < SEEDS.len(), "{empty} seeds have no records");

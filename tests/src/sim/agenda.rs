@@ -8,6 +8,7 @@ use kr_log::{Cleaning, DiskFile};
 use kr_node::{CleaningToken, FlushToken};
 
 use super::net::{ConnectionId, Way};
+use super::outages::Outage;
 
 /// Microseconds in a millisecond.
 pub const MS: u64 = 1000;
@@ -49,6 +50,8 @@ pub enum Item {
     Client(usize),
     /// A fault may be injected.
     Fault,
+    /// The developer stops or kills nodes.
+    Outage(Outage),
     /// The process of all nodes, or one of its threads, stalls.
     Stall,
     /// A node may join or leave the cluster, or get an empty disk.

@@ -170,7 +170,7 @@ impl Simulation {
     }
 
     /// Returns true if the process may end without closing its files.
-    fn may_end_uncleanly(&mut self, node: i32) -> bool {
+    pub(super) fn may_end_uncleanly(&mut self, node: i32) -> bool {
         if self.plan.mode == Mode::Beyond {
             return true;
         }

@@ -12,6 +12,7 @@ use kr_wire::batch::{Batch, Limit};
 use kr_wire::group_records::{GroupMetadataValue, GroupRecord, OffsetCommitValue};
 use kr_wire::ids::{Offset, TopicId};
 
+use super::clients::SCRATCH;
 use super::consumer_groups::{ConsumerGroup, PartitionOfTopic};
 use super::streams_groups::{StreamsGroup, Task};
 
@@ -36,6 +37,8 @@ pub struct Tag {
 #[derive(Debug, Default)]
 pub struct CommittedGroups {
     groups: BTreeMap<String, Group>,
+    /// Current commit of the developer's group, which has one partition and no members.
+    pub scratch_commit: Option<OffsetCommitValue>,
 }
 
 #[derive(Debug, Default)]
@@ -67,6 +70,10 @@ impl CommittedGroups {
             let decoded = GroupRecord::decode(key, record.value).map_err(|e| format!("bad record: {e}"))?;
             let has_gaps = record.offset < cleaned_to;
             match decoded {
+                Some(GroupRecord::OffsetCommit(key, value)) if key.group == SCRATCH => {
+                    self.scratch_commit = value
+                }
+                Some(GroupRecord::GroupMetadata(key, _)) if key.group_id == SCRATCH => {}
                 Some(GroupRecord::GroupMetadata(key, Some(value))) => {
                     let group = self.groups.entry(key.group_id.clone()).or_default();
                     group.settled(&value).map_err(|what| format!("I15: group {}: {what}", key.group_id))?;
@@ -81,7 +88,7 @@ impl CommittedGroups {
                 Some(record) if self.learn_of_consumers(&record, has_gaps)? => {}
                 Some(record) if self.learn_of_shares(&record)? => {}
                 Some(record) if self.learn_of_streams(&record, has_gaps)? => {}
-                // No client deletes groups or offsets, and nothing is old enough to expire.
+                // No other client deletes groups or offsets, and nothing is old enough to expire.
                 other => return Err(format!("I14: {other:?} was written, which no client requested")),
             }
         }

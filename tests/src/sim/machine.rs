@@ -15,6 +15,9 @@ use super::plan::Plan;
 /// Wall clock at the start of every run, in milliseconds since 1970.
 const EPOCH_MS: i64 = 1_700_000_000_000;
 
+/// Log directories of a broker. Most plans use only the first.
+pub const LOG_DIRS: [&str; 2] = ["/data", "/more"];
+
 /// Fault of a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskFault {
@@ -140,7 +143,8 @@ pub fn node_of_port(port: u16) -> i32 {
 }
 
 fn first_directory(id: i32) -> DirectoryId {
-    DirectoryId(Uuid::from_u128(0x1000 + id as u128))
+    // The ids of the other directories of a node differ in the lowest bits.
+    DirectoryId(Uuid::from_u128(0x1000 + 0x10 * id as u128))
 }
 
 fn config(id: i32, plan: &Plan) -> NodeConfig {
@@ -156,7 +160,10 @@ fn config(id: i32, plan: &Plan) -> NodeConfig {
         .map(|id| Voter { id: NodeId(id), host: "127.0.0.1".to_owned(), port: controller_port(id) })
         .collect();
     let mut config =
-        NodeConfig::new(NodeId(id), "c2ltdWxhdGVkLWNsdXN0ZQ".to_owned(), roles, PathBuf::from("/data"));
+        NodeConfig::new(NodeId(id), "c2ltdWxhdGVkLWNsdXN0ZQ".to_owned(), roles, PathBuf::from(LOG_DIRS[0]));
+    if plan.has_two_log_dirs && roles.is_broker() {
+        config.more_log_dirs.push(PathBuf::from(LOG_DIRS[1]));
+    }
     config.host = "127.0.0.1".to_owned();
     config.broker_port = broker_port(id);
     config.controller_port = controller_port(id);
@@ -221,6 +228,11 @@ fn properties(plan: &Plan) -> BTreeMap<String, String> {
     if plan.topics.iter().any(|topic| topic.is_compacted) {
         // Only closed segments are compacted, including those of `__consumer_offsets`.
         properties.push(("log.roll.ms", "300".to_owned()));
+    }
+    if plan.has_developer {
+        properties.push(("log.flush.start.offset.checkpoint.interval.ms", "1000".to_owned()));
+    }
+    if plan.deletes_files_soon() {
         properties.push(("log.segment.delete.delay.ms", "200".to_owned()));
     }
     if let Some(bytes) = plan.snapshot_bytes {

@@ -22,6 +22,7 @@ pub mod groups;
 pub mod machine;
 pub mod mutant;
 pub mod net;
+pub mod outages;
 pub mod plan;
 mod processes;
 pub mod shape;
@@ -39,7 +40,7 @@ pub use plan::{Mode, Plan};
 use simulation::Simulation;
 
 /// Result of a run.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Report {
     /// Seed of the run.
     pub seed: u64,
@@ -59,6 +60,12 @@ pub struct Report {
     pub replaced_disks: usize,
     /// True if a broker was added and removed again.
     pub has_removed_broker: bool,
+    /// Number of topics that were deleted while they held records.
+    pub deleted_topics: usize,
+    /// Number of times that all nodes were stopped or killed together.
+    pub full_restarts: usize,
+    /// Number of times that a removed broker joined again.
+    pub reused_broker_ids: usize,
     /// Description of the failure, if there is one.
     pub failure: Option<String>,
     /// Last events as text, if requested.

@@ -154,6 +154,10 @@ pub struct Plan {
     pub interrupts_voter_changes: bool,
     /// Duration in microseconds of the first phase, which has only stalls. `None` unless all nodes share one process.
     pub calm: Option<u64>,
+    /// True if a developer reuses names and ids, and restarts all nodes together.
+    pub has_developer: bool,
+    /// True if each broker has a second log directory.
+    pub has_two_log_dirs: bool,
     /// Planted bug, if any.
     pub mutant: Option<Mutant>,
 }
@@ -162,14 +166,22 @@ impl Plan {
     /// Returns the smallest number of replicas that the administrator moves a partition to. A single replica keeps its
     /// records only if no machine loses unflushed data.
     pub fn min_replicas(&self) -> u64 {
-        let may_lose_data =
-            self.faults.power > 0 || self.faults.disk_error > 0 || self.shape == ShapePlan::ReplaceDisks;
-        if self.mode == Mode::Within && may_lose_data { 2 } else { 1 }
+        if self.mode == Mode::Within && self.may_lose_data() { 2 } else { 1 }
+    }
+
+    /// Returns true if a machine may lose unflushed data, or its disk.
+    pub fn may_lose_data(&self) -> bool {
+        self.faults.power > 0 || self.faults.disk_error > 0 || self.shape == ShapePlan::ReplaceDisks
     }
 
     /// Returns the ids of the controller and the broker that join the cluster later.
     pub fn spare_nodes(&self) -> Option<(i32, i32)> {
         (self.shape != ShapePlan::Fixed).then_some((self.nodes + 1, self.nodes + 2))
+    }
+
+    /// Returns true if the files of deleted replicas and segments are removed within a run, and not after a minute.
+    pub fn deletes_files_soon(&self) -> bool {
+        self.has_developer || self.topics.iter().any(|topic| topic.is_compacted)
     }
 
     /// Draws the parameters for a seed.
@@ -190,7 +202,7 @@ impl Plan {
         if chance.percent(50) {
             topics.push(TopicPlan { name: "settings", partitions: 1, is_compacted: true });
         }
-        Self {
+        let plan = Self {
             seed,
             mode,
             nodes,
@@ -229,8 +241,28 @@ impl Plan {
             starts_dynamic: chance.percent(50),
             interrupts_voter_changes: chance.percent(50),
             calm: (!uses_timeouts_only && chance.percent(35)).then(|| chance.between(2000, 8000) * MS),
+            has_developer: false,
+            has_two_log_dirs: false,
             mutant,
+        };
+        if chance.percent(40) { plan.with_developer(chance) } else { plan }
+    }
+
+    fn with_developer(mut self, chance: &mut Chance) -> Self {
+        self.has_developer = true;
+        // The developer causes outages too, and needs a cluster that works in between.
+        self.fault_interval *= 2;
+        self.chaos += 3000 * MS;
+        // A node sees a deleted topic at its start if its latest snapshot is older than the deletion.
+        self.snapshot_bytes = chance.percent(85).then(|| chance.between(1, 8) * 1000);
+
+        self.has_two_log_dirs = chance.percent(35);
+        if self.has_two_log_dirs {
+            // A broker survives the failure of its second directory, and nobody would restart it.
+            self.faults.disk_error = 0;
+            self.faults.disk_full = 0;
         }
+        self
     }
 }
 

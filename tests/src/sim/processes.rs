@@ -37,7 +37,7 @@ impl Simulation {
         let seed = self.chance.any();
         let at = self.agenda.now();
         let machine = self.machines.get_mut(&id).expect("only machines that exist are started");
-        if machine.node.is_some() || machine.is_absent {
+        if machine.node.is_some() || machine.is_absent || self.is_restarting_all {
             return;
         }
         machine.is_on = true;
@@ -127,6 +127,7 @@ impl Simulation {
         }
         let back = if self.phase != Phase::Chaos { 10 * MS } else { self.chance.between(1, 2500) * MS };
         self.agenda.after(back, Item::Start(id));
+        self.end_outage_if_all_are_down();
     }
 
     pub(super) fn tick(&mut self, id: i32) {

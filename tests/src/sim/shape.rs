@@ -37,13 +37,19 @@ pub struct Shape {
     pub spare_broker: SpareBroker,
     /// Number of disks replaced so far.
     pub replaced_disks: usize,
+    /// Number of times that the spare broker has joined again after its removal.
+    pub reused_broker_ids: usize,
 }
 
 impl Shape {
     /// Creates the shape at the start of a run.
     pub fn new(machines: &BTreeMap<i32, Machine>) -> Self {
-        let mut shape =
-            Self { controllers: BTreeMap::new(), spare_broker: SpareBroker::Unused, replaced_disks: 0 };
+        let mut shape = Self {
+            controllers: BTreeMap::new(),
+            spare_broker: SpareBroker::Unused,
+            replaced_disks: 0,
+            reused_broker_ids: 0,
+        };
         machines.values().for_each(|machine| shape.note_directory(machine));
         shape
     }
@@ -89,6 +95,7 @@ impl Simulation {
                 self.join(broker);
             }
             (1, SpareBroker::Serving) => self.shape.spare_broker = SpareBroker::Draining,
+            (_, SpareBroker::Stopped) if self.may_reuse_broker_id(broker) => self.reuse_broker_id(broker),
             (2.., _) if self.plan.shape == ShapePlan::ReplaceDisks => self.replace_disk(),
             _ => {}
         }
@@ -99,6 +106,23 @@ impl Simulation {
         machine.is_absent = false;
         self.shape.note_directory(machine);
         self.start(id);
+    }
+
+    fn may_reuse_broker_id(&self, id: i32) -> bool {
+        let (_, image) = self.checks.image();
+        self.plan.has_developer && image.broker(NodeId(id)).is_none() && !has_replicas(image, id)
+    }
+
+    /// Adds a broker with the id of the removed one, on the old disk or on an empty one.
+    fn reuse_broker_id(&mut self, id: i32) {
+        if self.chance.percent(50) {
+            self.checks.disk_replaced(id);
+            self.machines.get_mut(&id).expect("spare nodes have machines").replace_disk(self.chance.any());
+        }
+
+        self.shape.spare_broker = SpareBroker::Serving;
+        self.shape.reused_broker_ids += 1;
+        self.join(id);
     }
 
     fn stop_drained_broker(&mut self, id: i32) {

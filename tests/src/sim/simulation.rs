@@ -9,9 +9,9 @@ use kr_wire::ids::NodeId;
 use super::Report;
 use super::agenda::{Agenda, Item, MS};
 use super::chance::Chance;
-use super::checks::{Calm, Checks};
+use super::checks::{Calm, Checks, leftover_folder};
 use super::clients::{
-    Admin, Client, CommittedReader, Committer, Consumer, Context, Member, Operator, Producer,
+    Admin, Client, CommittedReader, Committer, Consumer, Context, Developer, Member, Operator, Producer,
     ReconcilingMember, ShareMember, StreamsMember, Transactor, VERSIONS,
 };
 use super::machine::Machine;
@@ -33,6 +33,9 @@ pub struct Simulation {
     pub(super) trace: Trace,
     /// Machine that has lost data and may not have recovered yet.
     pub(super) has_lost: Option<i32>,
+    /// True while all nodes are ending. None starts before the last one has ended.
+    pub(super) is_restarting_all: bool,
+    pub(super) full_restarts: usize,
     pub(super) shape: Shape,
     pub(super) calm: Calm,
     pub(super) phase: Phase,
@@ -104,6 +107,8 @@ impl Simulation {
             machines,
             clients,
             has_lost: None,
+            is_restarting_all: false,
+            full_restarts: 0,
             calm: Calm::default(),
             phase: Phase::Calm,
             failure: None,
@@ -144,6 +149,9 @@ impl Simulation {
             truncated_voter_changes: self.checks.voters.truncations,
             replaced_disks: self.shape.replaced_disks,
             has_removed_broker: self.shape.has_removed_broker(),
+            deleted_topics: self.checks.deleted_topics(),
+            full_restarts: self.full_restarts,
+            reused_broker_ids: self.shape.reused_broker_ids,
             failure: self.failure,
             lines: self.trace.into_lines(),
         }
@@ -270,6 +278,10 @@ impl Simulation {
 
     /// Describes a condition that prevents the cluster from being healthy, or returns `None`.
     fn health_problem(&self) -> Option<String> {
+        if self.is_restarting_all {
+            return Some("some nodes have not stopped".to_owned());
+        }
+
         let (offset, image) = self.checks.image();
         for (id, machine) in self.machines.iter().filter(|(_, machine)| !machine.is_absent) {
             let Some(node) = &machine.node else { return Some(format!("node {id} is not up")) };
@@ -296,7 +308,8 @@ impl Simulation {
                 }
             }
         }
-        None
+        let mut present = self.machines.values().filter(|machine| !machine.is_absent);
+        present.find_map(|machine| leftover_folder(machine, &self.plan))
     }
 
     /// Handles the next event before `until`, or advances the clock to `until`.
@@ -346,6 +359,7 @@ impl Simulation {
                     self.fault();
                 }
             }
+            Item::Outage(outage) => self.begin_outage(outage),
             Item::Stall => self.stall(),
             Item::Reshape => self.reshape(),
             Item::Heal(cut) => {
@@ -442,6 +456,9 @@ fn clients(plan: &Plan, first: u16, chance: &mut Chance) -> Vec<Client> {
     }
     if plan.shape != ShapePlan::Fixed {
         clients.push(Client::Operator(Operator::default()));
+    }
+    if plan.has_developer {
+        clients.push(Client::Developer(Developer::default()));
     }
     clients
 }

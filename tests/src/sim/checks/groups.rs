@@ -5,6 +5,7 @@ use kr_node::Inspection;
 use kr_wire::ids::PartitionId;
 
 use super::Checks;
+use crate::sim::clients::SCRATCH;
 use crate::sim::groups::PartitionKey;
 use crate::sim::transactions::LEDGER;
 
@@ -23,6 +24,13 @@ impl Checks {
                 continue;
             }
             let shard = coordinator.shard;
+            if self.partition_of(SCRATCH) == Some(coordinator.partition) {
+                let has = shard.committed(SCRATCH, SCRATCH, PartitionId(0)).map(|commit| commit.offset);
+                let expected = self.groups.scratch_commit.as_ref().map(|commit| commit.offset);
+                if has != expected {
+                    return Err(format!("I14: group {SCRATCH} has {has:?}, {expected:?} is committed"));
+                }
+            }
             for (group, offset) in self.transactions.offsets() {
                 if self.partition_of(group) != Some(coordinator.partition) {
                     continue;

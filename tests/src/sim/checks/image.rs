@@ -32,6 +32,7 @@ impl Checks {
         }
         if applied > self.image.0 {
             self.image = (applied, image.clone());
+            self.trims.forget_removed_replicas(image);
             check_brokers(image)?;
             self.check_in_sync_replicas()?;
         }

@@ -4,10 +4,12 @@
 //! so that an idle node costs almost nothing.
 
 mod calm;
+mod folders;
 mod groups;
 mod image;
 mod quorum;
 mod replicas;
+mod trims;
 mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,9 +26,11 @@ use super::share_groups::SharedRecords;
 use super::transactions::CommittedTransactions;
 use super::truth::{CommittedLog, CommittedPartition, split};
 pub use calm::Calm;
+pub use folders::leftover_folder;
 use quorum::QuorumMemo;
 pub use replicas::Leadership;
 use replicas::ReplicaMemo;
+use trims::Trims;
 use voters::CommittedVoters;
 
 /// Partition by topic id and index.
@@ -56,6 +60,8 @@ pub struct Checks {
     pub transactions: CommittedTransactions,
     /// Records of the share group.
     pub shares: SharedRecords,
+    /// Requested and acknowledged trims.
+    pub trims: Trims,
     /// True while partitions may have lost committed records. Only the quorum is checked then.
     is_lenient: bool,
     /// Highest offset that the cleaner of any replica has reached while the checks were lenient. A follower that
@@ -108,6 +114,7 @@ impl Checks {
             groups: CommittedGroups::default(),
             transactions: CommittedTransactions::default(),
             shares: SharedRecords::default(),
+            trims: Trims::default(),
             is_lenient: plan.mode == Mode::Beyond,
             cleaned_to: BTreeMap::new(),
             quorum_leaders: BTreeMap::new(),
@@ -196,6 +203,9 @@ impl Checks {
         memo.has_lost |= how == End::Lossy;
         memo.replicas.clear();
         memo.quorum.ended(how);
+        if how == End::Lossy {
+            self.trims.forget_node(id);
+        }
     }
 
     /// Handles the loss of a node's disk, after its process has ended.
@@ -217,6 +227,13 @@ impl Checks {
     /// Returns true if the topic exists in the latest metadata.
     pub fn has_topic(&self, topic: &str) -> bool {
         self.image.1.topic_by_name(topic).is_some()
+    }
+
+    /// Returns the number of topics that were deleted while they held records.
+    pub fn deleted_topics(&self) -> usize {
+        let written = self.partitions.iter().filter(|(_, committed)| committed.log.end() > Offset::ZERO);
+        let topics: BTreeSet<TopicId> = written.map(|((topic, _), _)| *topic).collect();
+        topics.into_iter().filter(|topic| self.image.1.topic(*topic).is_none()).count()
     }
 
     /// Returns the leader of the partition that stores `key` in the internal topic of a coordinator.

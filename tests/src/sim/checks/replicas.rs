@@ -29,7 +29,7 @@ pub(super) struct ReplicaMemo {
     leader_epoch: i32,
     partition_epoch: i32,
     high_watermark: Offset,
-    start: Offset,
+    pub(super) start: Offset,
     end: Offset,
     /// Size of the log in bytes. It changes when the log is compacted.
     bytes: u64,
@@ -93,10 +93,7 @@ impl Checks {
                 memo.high_watermark
             ));
         }
-        if log.start_offset() > high_watermark {
-            let start = log.start_offset();
-            return Err(format!("I9: the log starts at {start}, above the high watermark {high_watermark}"));
-        }
+        self.check_log_start(id, name, replica)?;
         if high_watermark > end {
             return Err(format!("I3: the high watermark {high_watermark} is above the log's end {end}"));
         }
@@ -197,7 +194,7 @@ impl Checks {
     }
 
     /// Returns true if the replica is in the controller's ISR and the broker has its current registration.
-    fn is_in_sync(&self, id: i32, name: PartitionName) -> bool {
+    pub(super) fn is_in_sync(&self, id: i32, name: PartitionName) -> bool {
         let image = &self.image.1;
         let registered = image.broker(id.into()).map(|broker| broker.epoch.0);
         registered.is_some()

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::Offset;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use kr_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
@@ -206,6 +207,8 @@ impl Admin {
         };
         if code != Some(ErrorCode::NONE) {
             self.routes.mark_stale();
+        } else if let Task::Trim { topic, partition, offset } = task {
+            ctx.checks.trim_acknowledged(topic, partition, Offset(offset));
         }
         if !is_done {
             self.tasks.insert(0, task);
@@ -226,7 +229,7 @@ fn compacted(plan: &Plan) -> Vec<(&'static str, String)> {
     [("cleanup.policy", "compact".to_owned())].into_iter().chain(retention).collect()
 }
 
-fn create(name: &str, partitions: i32, configs: &[(&'static str, String)]) -> CreateTopicsRequest {
+pub(super) fn create(name: &str, partitions: i32, configs: &[(&'static str, String)]) -> CreateTopicsRequest {
     let mut topic = CreatableTopic::default();
     let configs = configs.iter().map(|(name, value)| {
         let mut config = CreatableTopicConfig::default();
@@ -259,7 +262,7 @@ fn configure(topic: &'static str, key: &'static str, value: Option<u64>) -> Incr
 }
 
 /// Returns up to three brokers in random order.
-fn some_brokers(ctx: &mut Context<'_>) -> Vec<i32> {
+pub(super) fn some_brokers(ctx: &mut Context<'_>) -> Vec<i32> {
     let wanted = ctx.chance.between(ctx.plan.min_replicas(), 3) as usize;
     let mut brokers = Vec::new();
     while brokers.len() < wanted {
@@ -271,7 +274,7 @@ fn some_brokers(ctx: &mut Context<'_>) -> Vec<i32> {
     brokers
 }
 
-fn trim(topic: &'static str, index: i32, offset: i64) -> DeleteRecordsRequest {
+pub(super) fn trim(topic: &'static str, index: i32, offset: i64) -> DeleteRecordsRequest {
     let mut partition = DeleteRecordsPartition::default();
     partition.partition_index = index;
     partition.offset = offset;

@@ -9,6 +9,7 @@ mod calls;
 mod committer;
 mod consumer;
 mod coordination;
+mod developer;
 mod member;
 mod operator;
 mod producer;
@@ -32,6 +33,7 @@ pub use auditor::CommittedReader;
 pub use calls::{Calls, Outcome, strip};
 pub use committer::Committer;
 pub use consumer::Consumer;
+pub use developer::{Developer, SCRATCH};
 pub use member::{Member, VERSIONS};
 pub use operator::Operator;
 pub use producer::Producer;
@@ -70,6 +72,8 @@ pub enum Client {
     Consumer(Consumer),
     /// Administrator.
     Admin(Admin),
+    /// Developer who reuses names and restarts the cluster.
+    Developer(Developer),
     /// Operator who changes the voters and the brokers.
     Operator(Operator),
     /// Client that commits offsets without being a member.
@@ -112,6 +116,7 @@ impl Client {
             Self::Producer(client) => client.run(ctx),
             Self::Consumer(client) => client.run(ctx),
             Self::Admin(client) => client.run(ctx),
+            Self::Developer(client) => client.run(ctx),
             Self::Operator(client) => client.run(ctx),
             Self::Committer(client) => client.run(ctx),
             Self::Member(client) => client.run(ctx),
@@ -136,6 +141,7 @@ impl Client {
             Self::Producer(client) => client.unfinished(),
             Self::Consumer(client) => client.unfinished(checks, plan),
             Self::Admin(client) => client.unfinished(),
+            Self::Developer(client) => client.unfinished(checks),
             Self::Operator(_) => Operator::unfinished(checks, plan, shape),
             Self::Committer(client) => client.unfinished(),
             Self::Member(client) => client.unfinished(checks),
@@ -152,6 +158,7 @@ impl Client {
             Self::Producer(client) => &mut client.calls,
             Self::Consumer(client) => &mut client.calls,
             Self::Admin(client) => &mut client.calls,
+            Self::Developer(client) => &mut client.calls,
             Self::Operator(client) => &mut client.calls,
             Self::Committer(client) => client.calls(),
             Self::Member(client) => client.calls(),
@@ -168,6 +175,7 @@ impl Client {
             Self::Producer(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Consumer(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Admin(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::Developer(client) => client.handle_outcome(outcome, ctx),
             Self::Operator(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Committer(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Member(client) => client.handle_outcome(tag, outcome, ctx),
