@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use kr_client::file_lock::UpdateLock;
 use kr_ops::error::Kind;
 
 use super::secrets;
@@ -55,6 +56,10 @@ impl ProjectFile {
     pub fn trust(&self, environment: &Environment) -> Result<(), CliError> {
         let no_home = || CliError::new(Kind::Config, "cannot save this: $HOME is not set");
         let register = register(environment).ok_or_else(no_home)?;
+        let _lock = UpdateLock::for_file(&register).map_err(|error| {
+            CliError::new(Kind::Config, format!("cannot write {}", register.display())).caused_by(error)
+        })?;
+
         let mut known = trusted(&register);
         known.insert(self.key(), self.text.clone());
         let text = serde_json::to_string_pretty(&known).map_err(CliError::json)?;
@@ -146,5 +151,20 @@ mod tests {
             error.message
         );
         assert!(!error.message.contains("geheim"));
+    }
+
+    #[test]
+    fn projects_that_are_accepted_together_are_all_trusted() {
+        let (dir, environment) = setting();
+        let project =
+            |number| ProjectFile { file: dir.path().join(format!("{number}")), text: String::new() };
+        let projects: Vec<_> = (0..8).map(project).collect();
+        std::thread::scope(|scope| {
+            for project in &projects {
+                scope.spawn(|| project.trust(&environment).unwrap());
+            }
+        });
+
+        assert!(projects.iter().all(|project| project.is_trusted(&environment)));
     }
 }

@@ -8,6 +8,7 @@ use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use kr_client::file_lock::UpdateLock;
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
 use kr_health::{Data, Expectations};
@@ -136,7 +137,7 @@ pub fn register_dev_context(
     properties: &[(&str, String)],
 ) -> Result<Registered, CliError> {
     let file = path(flag, environment).ok_or_else(no_home)?;
-    let mut store = Store::read(&file, false)?;
+    let (mut store, lock) = Store::read_locked(&file)?;
     let is_foreign =
         |store: &Store, name: &str| store.contexts.get(name).is_some_and(|entry| !entry.is_dev());
     let context = if is_foreign(&store, name) { format!("dev-{name}") } else { name.to_owned() };
@@ -151,7 +152,7 @@ pub fn register_dev_context(
         store.set_current(&context);
     }
     let is_current = store.current.as_deref() == Some(&context);
-    store.write(&file)?;
+    store.write(&file, lock)?;
     Ok(Registered { context, is_current })
 }
 
@@ -162,11 +163,15 @@ pub fn forget_dev_context(
     name: &str,
 ) -> Result<(), CliError> {
     let Some(file) = path(flag, environment) else { return Ok(()) };
-    let mut store = Store::read(&file, false)?;
+    if matches!(file.try_exists(), Ok(false)) {
+        return Ok(());
+    }
+
+    let (mut store, lock) = Store::read_locked(&file)?;
     for context in [name.to_owned(), format!("dev-{name}")] {
         if store.contexts.get(&context).is_some_and(ContextEntry::is_dev) {
             store.remove(&context);
-            return store.write(&file);
+            return store.write(&file, lock);
         }
     }
     Ok(())
@@ -176,7 +181,17 @@ fn no_home() -> CliError {
     CliError::new(Kind::Config, "cannot find the configuration: neither $KR_CONFIG nor $HOME is set")
 }
 
+fn write_error(file: &Path, error: std::io::Error) -> CliError {
+    CliError::new(Kind::Config, format!("cannot write the configuration {}", file.display())).caused_by(error)
+}
+
 impl Store {
+    /// Reads the file in order to change it. Other commands wait until [`Store::write`] releases the lock.
+    pub fn read_locked(file: &Path) -> Result<(Self, UpdateLock), CliError> {
+        let lock = UpdateLock::for_file(file).map_err(|error| write_error(file, error))?;
+        Ok((Self::read(file, false)?, lock))
+    }
+
     /// Reads the file. A missing file is treated as empty unless `must_exist` is true.
     pub fn read(file: &Path, must_exist: bool) -> Result<Self, CliError> {
         let text = match kr_text::file::read_toml(file) {
@@ -294,11 +309,8 @@ impl Store {
     }
 
     /// Atomically replaces the file by one that only its owner can read.
-    pub fn write(&self, file: &Path) -> Result<(), CliError> {
-        let failed = |error: std::io::Error| {
-            CliError::new(Kind::Config, format!("cannot write the configuration {}", file.display()))
-                .caused_by(error)
-        };
+    pub fn write(&self, file: &Path, _lock: UpdateLock) -> Result<(), CliError> {
+        let failed = |error| write_error(file, error);
         if let Some(dir) = file.parent() {
             std::fs::create_dir_all(dir).map_err(failed)?;
         }
@@ -529,5 +541,23 @@ mod tests {
         ] {
             assert_eq!(Store::parse(text).unwrap_err(), why);
         }
+    }
+
+    #[test]
+    fn clusters_that_start_and_end_together_lose_no_context() {
+        let (_dir, environment, file) = &home();
+        std::thread::scope(|scope| {
+            for number in 0..8 {
+                scope.spawn(move || {
+                    for name in [format!("deleted-{number}"), format!("kept-{number}")] {
+                        register_dev_context(environment, None, &name, &["l:1".to_owned()], &[]).unwrap();
+                    }
+                    forget_dev_context(environment, None, &format!("deleted-{number}")).unwrap();
+                });
+            }
+        });
+
+        let names: Vec<_> = Store::read(file, true).unwrap().contexts.into_keys().collect();
+        assert_eq!(names, (0..8).map(|number| format!("kept-{number}")).collect::<Vec<_>>());
     }
 }

@@ -450,3 +450,31 @@ fn contexts_store_absolute_paths() {
         assert!(home.written().contains(path), "{}", home.written());
     }
 }
+
+#[test]
+fn concurrent_commands_lose_no_change() {
+    let home = &Home::new();
+    home.run(&["context", "add", "shared", "-b", "k:1"]);
+
+    std::thread::scope(|scope| {
+        for number in 0..8 {
+            scope.spawn(move || {
+                for line in [
+                    format!("context add old-{number} -b k:1"),
+                    format!("context add old-{number}-removed -b k:1"),
+                    format!("context edit shared -X vendor.key{number}=1"),
+                    format!("context rename old-{number} new-{number}"),
+                    format!("context use new-{number}"),
+                    format!("context remove old-{number}-removed"),
+                ] {
+                    let ran = home.run(&line.split(' ').collect::<Vec<_>>());
+                    assert_eq!(ran.code, 0, "{line}: {}", ran.stderr);
+                }
+            });
+        }
+    });
+
+    let written = home.written();
+    let counts = ["contexts.new-", "vendor.key", "old-"].map(|text| written.matches(text).count());
+    assert_eq!(counts, [8, 8, 0], "{written}");
+}

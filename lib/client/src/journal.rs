@@ -6,13 +6,17 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::file_lock::UpdateLock;
 use crate::private_file::{ExistingFile, open_private};
 use crate::undo::UndoData;
+
+/// Size of the end of the journal in which a new id must not occur. Only ids of the same second can be equal.
+const RECENT_BYTES: u64 = 512 * 1024;
 
 /// Outcome of a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,7 +128,13 @@ impl Journal {
     pub fn begin(&self, begun: ChangeStart) -> io::Result<String> {
         let digits: String = begun.at.chars().filter(char::is_ascii_digit).take(14).collect();
         let (date, time) = digits.split_at_checked(8).unwrap_or((&digits, ""));
-        let id = format!("{date}-{time}-{:04x}", rand::random::<u16>());
+
+        let _lock = UpdateLock::for_file(&self.file)?;
+        // Without a readable journal, any id will do.
+        let recent = self.recent_text().unwrap_or_default();
+        let id = std::iter::repeat_with(|| format!("{date}-{time}-{:04x}", rand::random::<u16>()))
+            .find(|id| !recent.contains(id))
+            .expect("the text is too short to contain all ids");
         self.append(&JournalLine::Begun { id: id.clone(), begun })?;
         Ok(id)
     }
@@ -169,6 +179,18 @@ impl Journal {
             }
         }
         Ok(entries)
+    }
+
+    fn recent_text(&self) -> io::Result<String> {
+        let length = fs::metadata(&self.file)?.len();
+        let mut bytes = Vec::new();
+        // A pipe or a device has no length, and opening it could block.
+        if length > 0 {
+            let mut file = File::open(&self.file)?;
+            file.seek(SeekFrom::Start(length.saturating_sub(RECENT_BYTES)))?;
+            file.read_to_end(&mut bytes)?;
+        }
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
     fn append(&self, line: &JournalLine) -> io::Result<()> {
@@ -240,5 +262,20 @@ mod tests {
         let actions: Vec<String> =
             journal.entries().unwrap().into_iter().map(|entry| entry.begun.action).collect();
         assert_eq!(actions, ["one", "three"]);
+    }
+
+    #[test]
+    fn concurrent_changes_of_one_second_get_different_ids() {
+        let dir = tempfile::tempdir().unwrap();
+        let journal = Journal::at(dir.path().join("journal.jsonl"));
+        std::thread::scope(|scope| {
+            for _ in 0..4 {
+                scope.spawn(|| (0..200).for_each(|_| drop(journal.begin(begun("one")).unwrap())));
+            }
+        });
+
+        let ids: std::collections::BTreeSet<_> =
+            journal.entries().unwrap().into_iter().map(|entry| entry.id).collect();
+        assert_eq!(ids.len(), 800);
     }
 }

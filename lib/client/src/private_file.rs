@@ -32,19 +32,19 @@ pub fn open_private(file: &Path, existing: ExistingFile) -> io::Result<File> {
 /// Atomically replaces a file by one that only its owner can read. For a path that may be a pipe or `/dev/stdout`, use
 /// [`open_private`].
 pub fn write_private(file: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
-    replace(file, |new| new.write_all(content.as_ref()).and_then(|()| new.sync_all()))
+    replace_private(file, |new| new.write_all(content.as_ref()).and_then(|()| new.sync_all()))
 }
 
 /// Like [`write_private`], but does not wait for the disk. A power failure can damage the file.
 pub fn write_private_unsynced(file: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
-    replace(file, |new| new.write_all(content.as_ref()))
+    replace_private(file, |new| new.write_all(content.as_ref()))
 }
 
-fn replace(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
+/// Like [`write_private`], with a function that writes the content and syncs it if necessary.
+pub fn replace_private(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     let mut beside = file.as_os_str().to_owned();
-    beside.push(format!(".{}.tmp", std::process::id()));
-    // A leftover of this name could be a link, or have other permissions.
-    let _ = fs::remove_file(&beside);
+    // A process id would not be unique among threads, or among containers that share a folder.
+    beside.push(format!(".{:08x}.tmp", rand::random::<u32>()));
     let mut new = open_private(beside.as_ref(), ExistingFile::Refuse)?;
     fill(&mut new).and_then(|()| fs::rename(&beside, file)).inspect_err(|_| drop(fs::remove_file(&beside)))
 }
@@ -82,8 +82,17 @@ mod tests {
         fs::write(&file, "old").unwrap();
         fs::set_permissions(&file, PermissionsExt::from_mode(0o644)).unwrap();
         write_private(&file, "new").unwrap();
-        assert!(replace(&file, |_| Err(io::ErrorKind::StorageFull.into())).is_err());
+        assert!(replace_private(&file, |_| Err(io::ErrorKind::StorageFull.into())).is_err());
         assert_eq!((fs::read_to_string(&file).unwrap().as_str(), mode(&file)), ("new", 0o600));
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn overlapping_replacements_both_succeed() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("export.json");
+        replace_private(&file, |new| write_private(&file, "first").and_then(|()| new.write_all(b"last")))
+            .unwrap();
+        assert_eq!(fs::read_to_string(&file).unwrap(), "last");
     }
 }

@@ -16,15 +16,10 @@ const ERROR_PREFIX: &str = "# wrong: ";
 /// Maximum number of times to open the editor, in case it is a script.
 const TRIES: u32 = 20;
 
-/// Lets the user edit a context. Returns `None` if nothing changed.
+/// Lets the user edit a context, and saves it. Returns false if nothing changed.
 ///
 /// Returns the error of an invalid text if the user saves it again unchanged, or after too many attempts.
-pub fn edit(
-    name: &str,
-    store: &mut Store,
-    file: &Path,
-    context: &mut Context,
-) -> Result<Option<Store>, CliError> {
+pub fn edit(name: &str, store: &mut Store, file: &Path, context: &mut Context) -> Result<bool, CliError> {
     let before = text_of(store.table(name)?);
     let mut text = before.clone();
     let mut last_rejected = None;
@@ -42,11 +37,11 @@ pub fn edit(
         let lines = saved.lines().filter(|line| !line.starts_with(ERROR_PREFIX));
         let edited: String = lines.flat_map(|line| [line, "\n"]).collect();
         if edited.trim().is_empty() || edited == before {
-            return Ok(None);
+            return Ok(false);
         }
 
         match changed(name, &edited, store, file) {
-            Ok(store) => return Ok(Some(store)),
+            Ok(_) => return save(name, &edited, store, file).map(|()| true),
             Err(error) if last_rejected.as_ref() == Some(&edited) || tries >= TRIES => return Err(error),
             Err(error) => {
                 let complaint = with_causes(&error).replace('\n', " ");
@@ -55,6 +50,16 @@ pub fn edit(
             }
         }
     }
+}
+
+/// Writes the text of a context into the current file, which may differ from the one that was `opened` in the editor.
+fn save(name: &str, text: &str, opened: &Store, file: &Path) -> Result<(), CliError> {
+    let (current, lock) = Store::read_locked(file)?;
+    if current.contexts.get(name) != opened.contexts.get(name) {
+        let message = format!("cannot save context \"{name}\": another command has changed it meanwhile");
+        return Err(CliError::failed(message).hint("edit it again"));
+    }
+    changed(name, text, &current, file)?.write(file, lock)
 }
 
 /// Converts a table to a TOML document.
@@ -81,4 +86,25 @@ fn changed(name: &str, text: &str, store: &Store, file: &Path) -> Result<Store, 
         table.insert(key, item.clone());
     }
     Store::of_text(&store.text(), file)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_made_while_the_editor_is_open_are_not_overwritten() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("config.toml");
+        let original = "[contexts.a]\nbootstrap_servers = 'a:1'\n";
+        let opened = Store::of_text(original, &file).unwrap();
+        std::fs::write(&file, format!("{original}[contexts.b]\nbootstrap_servers = 'b:1'\n")).unwrap();
+
+        save("a", "bootstrap_servers = 'a:2'", &opened, &file).unwrap();
+        save("a", "bootstrap_servers = 'a:3'", &opened, &file).unwrap_err();
+
+        let contexts = Store::read(&file, true).unwrap().contexts;
+        assert_eq!(contexts["a"].bootstrap_servers, ["a:2"]);
+        assert_eq!(contexts["b"].bootstrap_servers, ["b:1"]);
+    }
 }

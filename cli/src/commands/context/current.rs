@@ -1,6 +1,7 @@
 //! `kr context use` and `current`: select and show the default context.
 
 use crate::commands::prelude::*;
+use crate::config::Store;
 
 /// Arguments of `kr context use`.
 #[derive(Debug, Args)]
@@ -33,12 +34,13 @@ published!(CurrentContext, "context current");
 
 /// Selects the default context.
 pub fn select(args: &UseArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (file, mut store) = super::read_store(context)?;
+    let file = super::user_file(context)?;
+    let (mut store, lock) = Store::read_locked(&file)?;
     if !context.config.store.contexts.contains_key(&args.name) {
         return Err(context.config.store.unknown(&args.name, &file));
     }
     store.set_current(&args.name);
-    store.write(&file)?;
+    store.write(&file, lock)?;
     context.note(&format!("using context \"{}\"", args.name));
     Ok(Exit::DONE)
 }

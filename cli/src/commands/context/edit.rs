@@ -93,16 +93,20 @@ pub struct EditArgs {
 /// Adds a context.
 pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::check_name(&args.name)?;
-    let (file, mut store) = super::read_store(context)?;
-    if store.contexts.contains_key(&args.name) {
-        let message = format!("context \"{}\" already exists in {}", args.name, file.display());
-        return Err(CliError::new(Kind::Config, message).hint("change it with `kr context edit`"));
-    }
+    let file = super::user_file(context)?;
+    check_unused(&args.name, &Store::read(&file, false)?, &file)?;
+    let password = read_password(&args.safety, context)?;
+
+    // Another command may have changed the file while the user typed.
+    let (mut store, lock) = Store::read_locked(&file)?;
+    check_unused(&args.name, &store, &file)?;
     let given = GlobalSettings::of(&args.name, &args.safety, context)?;
     if given.servers.is_empty() {
         return Err(CliError::usage("specify the brokers of the context").hint("use -b HOST:PORT"));
     }
-    let password = password(&args.safety, &args.name, &file, context)?;
+
+    let password =
+        password.map(|secret| store_password(&secret, &args.safety, &args.name, &file)).transpose()?;
     let table = store.table(&args.name)?;
     given.enter(table, password);
     enter_safety(table, &args.safety)?;
@@ -111,7 +115,7 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
         store.set_current(&args.name);
     }
     finish(&mut store, &file)?;
-    store.write(&file)?;
+    store.write(&file, lock)?;
     context.note(&format!("added context \"{}\" to {}", args.name, file.display()));
     warn_of_streams(&args.safety.protect, context);
     Ok(Exit::DONE)
@@ -119,17 +123,17 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
 
 /// Changes a context with the options. If they change nothing, opens it in the editor at a terminal, and otherwise fails.
 pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (file, mut store) = super::read_store(context)?;
-    let Some(entry) = store.contexts.get(&args.name) else {
-        return Err(store.unknown(&args.name, &file));
-    };
-    if entry.is_dev() {
-        let message = format!("context \"{}\" is managed by `kr dev`", args.name);
-        return Err(CliError::new(Kind::Refused, message).hint("create another one with `kr context add`"));
-    }
+    let file = super::user_file(context)?;
+    check_editable(&args.name, &Store::read(&file, false)?, &file)?;
+    let password = read_password(&args.safety, context)?;
 
+    // Another command may have changed the file while the user typed.
+    let (mut store, lock) = Store::read_locked(&file)?;
+    check_editable(&args.name, &store, &file)?;
     let settings = GlobalSettings::of(&args.name, &args.safety, context)?;
-    let password = password(&args.safety, &args.name, &file, context)?;
+
+    let password =
+        password.map(|secret| store_password(&secret, &args.safety, &args.name, &file)).transpose()?;
     let table = store.table(&args.name)?;
     let before = toml_edit::ser::to_string(&flat(table)).unwrap_or_default();
     settings.enter(table, password);
@@ -143,21 +147,41 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
 
     let is_unchanged = toml_edit::ser::to_string(&flat(table)).unwrap_or_default() == before;
     if is_unchanged && context.io.is_interactive() {
-        let Some(edited) = by_hand::edit(&args.name, &mut store, &file, context)? else {
+        drop(lock);
+        if !by_hand::edit(&args.name, &mut store, &file, context)? {
             context.note(&format!("context \"{}\" is unchanged", args.name));
             return Ok(Exit::DONE);
-        };
-        store = edited;
+        }
     } else if is_unchanged {
         return Err(CliError::usage("specify what to change")
             .hint(format!("use options such as -X KEY=VALUE, or edit {}", file.display())));
+    } else {
+        finish(&mut store, &file)?;
+        store.write(&file, lock)?;
     }
 
-    finish(&mut store, &file)?;
-    store.write(&file)?;
     context.note(&format!("changed context \"{}\" in {}", args.name, file.display()));
     warn_of_streams(&args.safety.protect, context);
     Ok(Exit::DONE)
+}
+
+fn check_unused(name: &str, store: &Store, file: &Path) -> Result<(), CliError> {
+    if store.contexts.contains_key(name) {
+        let message = format!("context \"{name}\" already exists in {}", file.display());
+        return Err(CliError::new(Kind::Config, message).hint("change it with `kr context edit`"));
+    }
+    Ok(())
+}
+
+fn check_editable(name: &str, store: &Store, file: &Path) -> Result<(), CliError> {
+    let Some(entry) = store.contexts.get(name) else {
+        return Err(store.unknown(name, file));
+    };
+    if entry.is_dev() {
+        let message = format!("context \"{name}\" is managed by `kr dev`");
+        return Err(CliError::new(Kind::Refused, message).hint("create another one with `kr context add`"));
+    }
+    Ok(())
 }
 
 /// Removes a property of a context, or else a setting. Returns false if there is neither. The bootstrap servers cannot be
@@ -305,31 +329,34 @@ fn enter_safety(table: &mut dyn TableLike, args: &SafetyArgs) -> Result<(), CliE
     Ok(())
 }
 
-/// Reads a password, stores it and returns the property that refers to its file.
-fn password(
+/// Reads a password from standard input or the terminal, if an option asks for that.
+fn read_password(args: &SafetyArgs, context: &mut Context) -> Result<Option<String>, CliError> {
+    if context.global.sasl_password_stdin {
+        return Ok(Some(context.io.secret_line()?));
+    }
+    if !args.ask_password {
+        return Ok(None);
+    }
+    if !context.io.is_interactive() {
+        return Err(CliError::new(Kind::Refused, "cannot ask for a password: there is no terminal")
+            .hint("use --sasl-password-stdin"));
+    }
+    context.io.ask.secret("password").map(Some).map_err(unanswered)
+}
+
+/// Stores a password, and returns the property that refers to its file.
+fn store_password(
+    secret: &str,
     args: &SafetyArgs,
     name: &str,
     file: &Path,
-    context: &mut Context,
-) -> Result<Option<(String, String)>, CliError> {
+) -> Result<(String, String), CliError> {
     const KEY: &str = "sasl.password";
-    let secret = if context.global.sasl_password_stdin {
-        context.io.secret_line()?
-    } else if args.ask_password {
-        if !context.io.is_interactive() {
-            return Err(CliError::new(Kind::Refused, "cannot ask for a password: there is no terminal")
-                .hint("use --sasl-password-stdin"));
-        }
-        let answer = context.io.ask.secret("password");
-        answer.map_err(unanswered)?
-    } else {
-        return Ok(None);
-    };
     let beside = file.parent().unwrap_or(Path::new(".")).join("secrets");
     let target = args.secrets_to.clone().unwrap_or(beside).join(secret_file(name, KEY));
-    secrets::store(&target, &secret)?;
+    secrets::store(&target, secret)?;
     let target = target.canonicalize().unwrap_or(target);
-    Ok(Some((KEY.to_owned(), format!("file:{}", target.display()))))
+    Ok((KEY.to_owned(), format!("file:{}", target.display())))
 }
 
 /// Parses the new configuration again, so that an invalid file is never written.

@@ -85,7 +85,14 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
         )));
     }
 
-    let (file, mut store) = super::read_store(context)?;
+    let file = super::user_file(context)?;
+    let (mut store, lock) = if args.dry_run {
+        (Store::read(&file, false)?, None)
+    } else {
+        let (store, lock) = Store::read_locked(&file)?;
+        (store, Some(lock))
+    };
+
     let destination = SecretDestination::of(args.secrets_to.as_deref(), &args.file);
     let names = checked_names(&store, &found, &destination, args)?;
     let mut report = Report { applied: Some(!args.dry_run), ..Report::default() };
@@ -106,8 +113,8 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
 
     // Parsing the new text validates it, also in a dry run.
     let validated = Store::of_text(&store.text(), &file)?;
-    if !args.dry_run {
-        validated.write(&file)?;
+    if let Some(lock) = lock {
+        validated.write(&file, lock)?;
     }
 
     for row in &report.items {

@@ -17,7 +17,7 @@ mod tunnel_advice;
 use std::path::PathBuf;
 
 use crate::commands::prelude::*;
-use crate::config::{Config, Store};
+use crate::config::Config;
 
 /// Verbs of `kr context`.
 #[derive(Debug, Subcommand)]
@@ -119,16 +119,11 @@ pub async fn run(command: ContextCommand, context: &mut Context) -> Result<Exit,
     }
 }
 
-/// Reads the user's configuration file. Commands do not change other files.
-fn read_store(context: &Context) -> Result<(PathBuf, Store), CliError> {
-    let Some(file) = context.config.file.clone() else {
-        return Err(CliError::new(
-            Kind::Config,
-            "cannot find the configuration: neither $KR_CONFIG nor $HOME is set",
-        ));
-    };
-    let store = Store::read(&file, false)?;
-    Ok((file, store))
+/// Returns the user's configuration file. Commands do not change other files.
+fn user_file(context: &Context) -> Result<PathBuf, CliError> {
+    context.config.file.clone().ok_or_else(|| {
+        CliError::new(Kind::Config, "cannot find the configuration: neither $KR_CONFIG nor $HOME is set")
+    })
 }
 
 /// Returns an error unless the name is easy to type: not empty, without blanks and control characters.

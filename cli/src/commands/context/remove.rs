@@ -1,7 +1,10 @@
 //! `kr context remove`: removes contexts from the configuration. The clusters are not affected.
 
+use std::path::Path;
+
 use crate::args::ConfirmArgs;
 use crate::commands::prelude::*;
+use crate::config::Store;
 use crate::error::unanswered;
 
 /// Arguments of `kr context remove`.
@@ -16,15 +19,9 @@ pub struct RemoveArgs {
 
 /// Removes contexts from the user's file. If one does not exist, none is removed.
 pub fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (file, mut store) = super::read_store(context)?;
-    for name in &args.names {
-        let Some(entry) = store.contexts.get(name) else { return Err(store.unknown(name, &file)) };
-        if entry.is_dev() {
-            let message = format!("context \"{name}\" is managed by `kr dev`");
-            return Err(CliError::new(Kind::Refused, message)
-                .hint("remove it together with the cluster: `kr dev down --delete`"));
-        }
-    }
+    let file = super::user_file(context)?;
+    check_removable(&args.names, &Store::read(&file, false)?, &file)?;
+
     let names = args.names.join(", ");
     if context.io.is_interactive() && !args.confirm.yes {
         let question = format!("remove {names} from {}?", file.display());
@@ -33,10 +30,26 @@ pub fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
             return Err(CliError::new(Kind::Refused, "removed nothing: not confirmed"));
         }
     }
+
+    // Another command may have changed the file during the question.
+    let (mut store, lock) = Store::read_locked(&file)?;
+    check_removable(&args.names, &store, &file)?;
     for name in &args.names {
         store.remove(name);
     }
-    store.write(&file)?;
+    store.write(&file, lock)?;
     context.note(&format!("removed {names} from {}", file.display()));
     Ok(Exit::DONE)
+}
+
+fn check_removable(names: &[String], store: &Store, file: &Path) -> Result<(), CliError> {
+    for name in names {
+        let Some(entry) = store.contexts.get(name) else { return Err(store.unknown(name, file)) };
+        if entry.is_dev() {
+            let message = format!("context \"{name}\" is managed by `kr dev`");
+            return Err(CliError::new(Kind::Refused, message)
+                .hint("remove it together with the cluster: `kr dev down --delete`"));
+        }
+    }
+    Ok(())
 }

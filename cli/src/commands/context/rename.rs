@@ -1,6 +1,7 @@
 //! `kr context rename`: renames a context.
 
 use crate::commands::prelude::*;
+use crate::config::Store;
 
 /// Arguments of `kr context rename`.
 #[derive(Debug, Args)]
@@ -14,7 +15,8 @@ pub struct RenameArgs {
 /// Renames a context in the user's file.
 pub fn run(args: &RenameArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::check_name(&args.to)?;
-    let (file, mut store) = super::read_store(context)?;
+    let file = super::user_file(context)?;
+    let (mut store, lock) = Store::read_locked(&file)?;
     let Some(entry) = store.contexts.get(&args.from) else { return Err(store.unknown(&args.from, &file)) };
     if entry.is_dev() {
         let message = format!("context \"{}\" is managed by `kr dev`", args.from);
@@ -24,7 +26,7 @@ pub fn run(args: &RenameArgs, context: &mut Context) -> Result<Exit, CliError> {
         return Err(CliError::new(Kind::Config, format!("context \"{}\" already exists", args.to)));
     }
     store.rename(&args.from, &args.to);
-    store.write(&file)?;
+    store.write(&file, lock)?;
     context.note(&format!("renamed context \"{}\" to \"{}\"", args.from, args.to));
     Ok(Exit::DONE)
 }

@@ -11,6 +11,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigTarget, list_items};
+use kr_client::file_lock::UpdateLock;
+use kr_client::private_file::write_private;
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, ErrorClass};
 use kr_collect::config_values;
@@ -385,31 +387,37 @@ fn read_stored_throttles(store: Option<&Path>) -> Vec<ConfigsBefore> {
 /// Stores previous values. Those that an earlier run stored for the same resource are older and take precedence.
 fn store_previous_values(store: Option<&Path>, resources: &[ConfigsBefore]) -> Result<(), OpsError> {
     let Some(file) = store else { return Ok(()) };
-    let mut all = by_target(read_stored_throttles(store));
-    for resource in resources {
-        all.entry(target(resource)).or_insert_with(|| resource.clone()).after.clone_from(&resource.after);
-    }
-    write_stored_values(file, all)
+    let stored = update_stored_values(file, |all| {
+        for resource in resources {
+            all.entry(target(resource)).or_insert_with(|| resource.clone()).after.clone_from(&resource.after);
+        }
+    });
+    stored.map_err(|error| {
+        OpsError::failed(format!("cannot save the previous throttles to {}", file.display())).caused_by(error)
+    })
 }
 
-fn write_stored_values(file: &Path, all: BTreeMap<ConfigTarget, ConfigsBefore>) -> Result<(), OpsError> {
-    let all: Vec<ConfigsBefore> = all.into_values().collect();
-    let failed = |error: std::io::Error| {
-        OpsError::failed(format!("cannot save the previous throttles to {}", file.display())).caused_by(error)
-    };
-    let text = serde_json::to_vec(&all).map_err(|error| failed(error.into()))?;
-    if let Some(dir) = file.parent() {
-        std::fs::create_dir_all(dir).map_err(failed)?;
+/// Changes the stored values under a lock, because all moves in a cluster share the file. Deletes it if none are left.
+fn update_stored_values(
+    file: &Path,
+    change: impl FnOnce(&mut BTreeMap<ConfigTarget, ConfigsBefore>),
+) -> std::io::Result<()> {
+    let _lock = UpdateLock::for_file(file)?;
+    let mut all = by_target(read_stored_throttles(Some(file)));
+    change(&mut all);
+
+    if all.is_empty() {
+        return if file.exists() { std::fs::remove_file(file) } else { Ok(()) };
     }
-    std::fs::write(file, text).map_err(failed)
+    write_private(file, serde_json::to_vec(&all.into_values().collect::<Vec<_>>())?)
 }
 
 /// Deletes the stored values of the resources that were restored. If that fails, they are restored again, which changes nothing.
 fn delete_stored_values(store: Option<&Path>, restored: &[ConfigsBefore]) {
     let Some(file) = store else { return };
-    let mut all = by_target(read_stored_throttles(store));
-    restored.iter().for_each(|resource| drop(all.remove(&target(resource))));
-    if all.is_empty() { drop(std::fs::remove_file(file)) } else { drop(write_stored_values(file, all)) }
+    let _ = update_stored_values(file, |all| {
+        restored.iter().for_each(|resource| drop(all.remove(&target(resource))))
+    });
 }
 
 #[cfg(test)]
@@ -465,5 +473,22 @@ mod tests {
         assert_eq!(add_to_list(None, "0:1,0:2"), "0:1,0:2");
         assert_eq!(add_to_list(Some("*"), "0:1"), "*");
         assert_eq!(add_to_list(Some("7:1,0:1"), "0:1,0:2"), "7:1,0:1,0:2");
+    }
+
+    #[test]
+    fn concurrent_moves_keep_all_previous_values() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = &dir.path().join("throttles.json");
+        std::thread::scope(|scope| {
+            for id in 0..16 {
+                let broker = resource(&ConfigTarget::Broker(NodeId(id)), BTreeMap::new(), BTreeMap::new());
+                scope.spawn(move || store_previous_values(Some(file), &[broker]).unwrap());
+            }
+        });
+
+        let stored = read_stored_throttles(Some(file));
+        assert_eq!(stored.len(), 16);
+        delete_stored_values(Some(file), &stored);
+        assert!(!file.exists());
     }
 }
