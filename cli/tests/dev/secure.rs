@@ -69,6 +69,23 @@ fn oauth_works() {
 }
 
 #[test]
+fn users_that_are_added_together_can_all_log_in() {
+    let user = &User::new();
+    up(user, &["-n", "1", "--secure", "plain"]);
+    let names = ["ann", "ann", "bob", "bob", "cy", "dee", "eve", "flo"];
+
+    std::thread::scope(|scope| {
+        for name in names {
+            scope.spawn(move || user.done(&["dev", "add-user", name]));
+        }
+    });
+
+    for name in names {
+        user.done(&["topic", "list", "--command-config", &client_file(user, name, "KR_JAVA_CONFIG")]);
+    }
+}
+
+#[test]
 fn secrets_are_only_in_private_files() {
     let user = User::new();
     let ready = up(&user, &["-n", "1", "--secure", "plain"]);

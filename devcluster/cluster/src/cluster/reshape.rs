@@ -230,6 +230,8 @@ impl Cluster {
     async fn reshape(&self, mut state: State, added: Vec<Host>) -> Result<(), UpError> {
         let cluster_dir = self.cluster_dir();
         state.has_dynamic_quorum |= self.voters().await.is_dynamic;
+
+        let lock = secure::SecurityDir::of(cluster_dir).lock().await?;
         // `kr dev renew` changes this in the file.
         if let Ok(Some(stored)) = cluster_dir.state() {
             state.wrong_certificate = stored.wrong_certificate;
@@ -237,6 +239,8 @@ impl Cluster {
         let shares = open_files::raise(state.nodes.len())?;
         let settings = secure::prepare(cluster_dir, &state)?;
         state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
+        drop(lock);
+
         let shape = Box::new(NewShape { state: state.clone(), settings, shares, added });
         self.ask(|reply| Command::Reshape(shape, reply)).await;
         self.inner.state.send_replace(state.into());

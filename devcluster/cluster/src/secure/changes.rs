@@ -29,6 +29,10 @@ const SCRAM_ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).expect("the number is
 pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Result<Login, UpError> {
     let mode = mode(state)?;
     let dir = SecurityDir::of(cluster_dir);
+    // PLAIN has one list of all users. The lock lasts until the brokers have it, so that no older list replaces it.
+    let _lock = dir.lock().await?;
+    let state = &current_state(cluster_dir, state.clone());
+
     let login = Login::create(&dir, state, mode, name)?;
     login.write_files()?;
     let options = admin_options(cluster_dir, state)?;
@@ -54,7 +58,10 @@ pub(crate) async fn update_plain_users(
     if state.secure != Some(SecureMode::Plain) {
         return Ok(());
     }
-    let users = broker::plain_users(&SecurityDir::of(cluster_dir))?;
+
+    let dir = SecurityDir::of(cluster_dir);
+    let _lock = dir.lock().await?;
+    let users = broker::plain_users(&dir)?;
     let edit = ConfigEdit::set(plain_property(&state.properties), users);
     let outcome = set_config(admin_options(cluster_dir, state)?, vec![broker], edit).await;
     outcome.map_err(|error| failed(format!("give broker {broker} the users"), &error))
@@ -73,6 +80,8 @@ pub fn write_login(
 ) -> Result<Option<Secret>, UpError> {
     let mode = mode(state)?;
     let dir = SecurityDir::of(cluster_dir);
+    let _lock = dir.lock_blocking()?;
+
     if mode.mechanism().is_some()
         && let Some(password) = password
     {
@@ -103,6 +112,7 @@ pub fn write_strimzi_login(cluster_dir: &ClusterDir, state: &State, name: &str) 
         return Err(refused("the cluster has its own user with this name"));
     }
 
+    let _lock = dir.lock_blocking()?;
     certificates::issue_for_strimzi_user(&dir, state, name)?;
     let login = Login::create(&dir, state, mode, name)?;
     login.write_files()?;
@@ -115,21 +125,31 @@ pub fn write_strimzi_login(cluster_dir: &ClusterDir, state: &State, name: &str) 
 /// Fails if the cluster is open, a file cannot be written, or a broker does not accept the certificate.
 pub async fn renew_certificate(
     cluster_dir: &ClusterDir,
-    mut state: State,
+    state: State,
     defect: Option<CertificateDefect>,
     brokers: Vec<i32>,
 ) -> Result<(), UpError> {
     let property = of_first_listener(mode(&state)?, &state.properties, "ssl.keystore.location");
     let dir = SecurityDir::of(cluster_dir);
+
+    let lock = dir.lock().await?;
+    let mut state = current_state(cluster_dir, state);
     state.wrong_certificate = defect;
     certificates::issue_for_brokers(&dir, &state)?;
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
+    drop(lock);
+
     if brokers.is_empty() {
         return Ok(());
     }
     let edit = ConfigEdit::set(property, dir.broker_keystore().display().to_string());
     let outcome = set_config(admin_options(cluster_dir, &state)?, brokers, edit).await;
     outcome.map_err(|error| failed("load the new certificate".to_owned(), &error))
+}
+
+/// Reads the state again, because nodes may have been added or removed before the caller got the lock.
+fn current_state(cluster_dir: &ClusterDir, earlier: State) -> State {
+    cluster_dir.state().ok().flatten().unwrap_or(earlier)
 }
 
 fn mode(state: &State) -> Result<SecureMode, UpError> {

@@ -14,6 +14,7 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use kr_client::file_lock::UpdateLock;
 use kr_client::private_file::write_private_unsynced;
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
@@ -44,6 +45,17 @@ impl SecurityDir {
     /// Returns the file with the key and the certificate of the brokers.
     pub fn broker_keystore(&self) -> PathBuf {
         self.0.join(KEYSTORE_FILE)
+    }
+
+    /// Waits until no other command changes the users, the certificates or the state file of a running cluster. An open
+    /// cluster needs no lock, because only its supervisor writes.
+    pub(crate) async fn lock(&self) -> Result<UpdateLock, UpError> {
+        UpdateLock::for_dir(&self.0).await.map_err(|source| UpError::disk("lock", &self.0, source))
+    }
+
+    /// Like [`SecurityDir::lock`], but blocks the thread.
+    pub(super) fn lock_blocking(&self) -> Result<UpdateLock, UpError> {
+        UpdateLock::for_dir_blocking(&self.0).map_err(|source| UpError::disk("lock", &self.0, source))
     }
 
     pub(super) fn key_set(&self) -> PathBuf {
