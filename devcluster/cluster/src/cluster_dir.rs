@@ -9,7 +9,6 @@
 //!                       node-1/        log directory of node 1, in Kafka's format
 //! ```
 
-use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io;
 use std::os::unix::ffi::OsStrExt;
@@ -20,6 +19,7 @@ use std::sync::Arc;
 use kr_client::file_lock::LockableFile;
 
 use crate::error::UpError;
+use crate::os::unix_socket;
 use crate::spec::is_valid_name;
 use crate::state_file::{self, NodeState, State, StateError};
 
@@ -126,8 +126,12 @@ impl ClusterDir {
         if path.as_os_str().len() <= SOCKET_PATH_MAX {
             return path;
         }
-        let user = rustix::process::getuid().as_raw();
-        PathBuf::from(format!("/tmp/kr-{user}-{:016x}.sock", fingerprint(path.as_os_str())))
+        unix_socket::short_path(&path)
+    }
+
+    /// Deletes the control socket, if there is one.
+    pub(crate) fn remove_control_socket(&self) {
+        unix_socket::remove(&self.control_socket());
     }
 
     /// Creates the directory with access for this user only.
@@ -242,7 +246,7 @@ impl ClusterDir {
     fn wipe_except(&self, kept: &[&str]) -> io::Result<()> {
         remove_all_but(&self.dir, &[&[LOCK, LOGS], kept].concat())?;
         remove_all_but(&self.logs(), &[PROCESS_LOG])?;
-        let _ = fs::remove_file(self.control_socket());
+        self.remove_control_socket();
         Ok(())
     }
 
@@ -277,7 +281,7 @@ impl ClusterDir {
 
     /// Deletes the directory and its content.
     pub fn remove(&self) -> io::Result<()> {
-        let _ = fs::remove_file(self.control_socket());
+        self.remove_control_socket();
         match fs::remove_dir_all(&self.dir) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -299,12 +303,6 @@ fn remove_all_but(dir: &Path, kept: &[&str]) -> io::Result<()> {
         }
     }
     Ok(())
-}
-
-/// Returns the FNV-1a hash of a text. It is short and the same in all versions, but not suitable for secrets.
-fn fingerprint(text: &OsStr) -> u64 {
-    let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
-    text.as_bytes().iter().fold(0xcbf2_9ce4_8422_2325, step)
 }
 
 #[cfg(test)]

@@ -330,7 +330,7 @@ fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<UnixListener, 
     state.pid = Some(std::process::id());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
     let path = cluster_dir.control_socket();
-    control::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))
+    crate::os::unix_socket::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))
 }
 
 /// Serves tokens until the cluster ends, on the port of the last run if that is free. Returns the port.

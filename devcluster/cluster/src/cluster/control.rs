@@ -5,11 +5,8 @@
 //! ← {"reports":[{"node":2,"state":"killed","changed":true,"error":null}]}
 //! ```
 
-use std::fs::Permissions;
 use std::io;
-use std::os::fd::OwnedFd;
-use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Weak;
 use std::time::Duration;
 
@@ -17,7 +14,6 @@ use kr_node::{FaultRule, GroupAction, RuleError, RuleStatus};
 use kr_traffic::ClientList;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use socket2::{Domain, SockAddr, Socket, Type};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::unix::OwnedWriteHalf;
 use tokio::net::{UnixListener, UnixStream};
@@ -26,7 +22,7 @@ use crate::cluster::{Cluster, Inner};
 use crate::faults::fault::{Fault, FaultError, RebalancedGroup};
 use crate::faults::targets::Target;
 use crate::nodes::membership::{ChangedNode, NodeChange, NodeChangeError};
-use crate::os::ports::BACKLOG;
+use crate::os::unix_socket;
 use crate::spec::TopicSpec;
 use crate::status::{Action, ClusterStatus, NodeReport};
 use crate::traffic::TraceOptions;
@@ -289,7 +285,7 @@ impl Remote {
 
     /// Sends a request on a new connection.
     pub(crate) async fn send(&self, request: &Request) -> io::Result<UnixStream> {
-        let mut stream = UnixStream::connect(&self.socket).await?;
+        let mut stream = unix_socket::connect(&self.socket).await?;
         stream.write_all(&line(request)).await?;
         Ok(stream)
     }
@@ -316,22 +312,6 @@ fn line(document: &impl Serialize) -> Vec<u8> {
     let mut line = serde_json::to_vec(document).expect("this data can always be written as JSON");
     line.push(b'\n');
     line
-}
-
-/// Binds the control socket. An existing file is left over from a process that died, because the caller holds the lock.
-///
-/// The socket asks for no login and can be in `/tmp`, so it is closed to other users before it listens.
-pub(crate) fn bind(path: &Path) -> io::Result<UnixListener> {
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
-    socket.bind(&SockAddr::unix(path)?)?;
-    std::fs::set_permissions(path, Permissions::from_mode(0o600))?;
-    socket.listen(BACKLOG)?;
-    socket.set_nonblocking(true)?;
-    UnixListener::from_std(OwnedFd::from(socket).into())
 }
 
 /// Answers requests until the cluster ends.
@@ -479,18 +459,4 @@ fn rules_reply(rules: Result<Vec<RuleStatus>, RuleError>) -> Reply {
 
 pub(crate) fn failure(message: String, hint: Option<String>) -> Reply {
     Reply::Error { message, hint }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn socket_is_closed_to_other_users() {
-        let dir = tempfile::tempdir().expect("a directory");
-        let path = dir.path().join("control.sock");
-        let _socket = bind(&path).expect("bound");
-        assert_eq!(std::fs::metadata(&path).expect("it exists").permissions().mode() & 0o777, 0o600);
-        UnixStream::connect(&path).await.expect("its owner can connect");
-    }
 }

@@ -14,7 +14,6 @@ mod traffic_requests;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
-use std::fs;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
@@ -268,7 +267,7 @@ impl Cluster {
         // If the directory was deleted and created again, its content belongs to another process.
         if lock.as_ref().is_some_and(ClusterLock::is_in_place) {
             let cluster_dir = &self.inner.cluster_dir;
-            let _ = fs::remove_file(cluster_dir.control_socket());
+            cluster_dir.remove_control_socket();
             if self.state().ephemeral {
                 let _ = cluster_dir.remove();
             } else {
@@ -346,7 +345,7 @@ impl Drop for Inner {
     fn drop(&mut self) {
         let lock = self.lock.get_mut().unwrap_or_else(PoisonError::into_inner);
         if lock.as_ref().is_some_and(ClusterLock::is_in_place) {
-            let _ = fs::remove_file(self.cluster_dir.control_socket());
+            self.cluster_dir.remove_control_socket();
         }
     }
 }

@@ -6,6 +6,7 @@ pub(crate) mod heap;
 mod holder;
 pub(crate) mod open_files;
 pub(crate) mod ports;
+pub(crate) mod unix_socket;
 
 /// Starts a task that returns unused memory to the system, for commands that run for days.
 pub fn release_unused_memory() {
