@@ -217,7 +217,7 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
     let quorum = load_quorum(&config, &settings, &disk, directory, &mut rng, now)?;
     let controller = if config.roles.is_controller() {
         let records = read_bootstrap(&config, &*disk)?;
-        Some(ControllerState::new(controller_config(&config, &settings), records, rng.next_u64()))
+        Some(ControllerState::new(controller_config(&config, &settings, &*disk), records, rng.next_u64()))
     } else {
         None
     };
@@ -356,7 +356,9 @@ fn raft_config(config: &NodeConfig, settings: &Settings, directory: DirectoryId)
     raft
 }
 
-fn controller_config(config: &NodeConfig, settings: &Settings) -> ControllerConfig {
+fn controller_config(config: &NodeConfig, settings: &Settings, disk: &dyn Disk) -> ControllerConfig {
+    // The file exists in lower case. The log directories of all nodes are in one folder, so one test is enough.
+    let in_upper_case = config.log_dir.join(layout::META_PROPERTIES.to_ascii_uppercase());
     ControllerConfig {
         node_id: config.node_id,
         cluster_id: config.cluster_id.clone(),
@@ -366,6 +368,7 @@ fn controller_config(config: &NodeConfig, settings: &Settings) -> ControllerConf
         compares_logs: config.compares_logs,
         max_idle: settings.metadata_max_idle,
         quorum: config.voters.iter().map(|v| v.id).collect::<Vec<NodeId>>(),
+        file_names_ignore_case: disk.exists(&in_upper_case),
         static_config: config.effective_properties(),
         #[cfg(feature = "mutants")]
         mutants: config.mutants.controller,

@@ -54,20 +54,13 @@ pub fn is_internal(name: &str) -> bool {
     INTERNAL.contains(&name)
 }
 
-/// True on systems whose default file system ignores case. There, `Orders` and `orders` would share their directories.
-pub const FILE_NAMES_IGNORE_CASE: bool = cfg!(target_os = "macos");
-
 /// Returns true if another name could collide with this one: in metrics, where '.' equals '_', or in the file system.
-pub fn may_collide(name: &str) -> bool {
-    FILE_NAMES_IGNORE_CASE || name.contains(['.', '_'])
+pub fn may_collide(name: &str, ignore_case: bool) -> bool {
+    ignore_case || name.contains(['.', '_'])
 }
 
 /// Returns a key that is equal for colliding names.
-pub fn collision_key(name: &str) -> String {
-    normalized(name, FILE_NAMES_IGNORE_CASE)
-}
-
-fn normalized(name: &str, ignore_case: bool) -> String {
+pub fn collision_key(name: &str, ignore_case: bool) -> String {
     let key = name.replace('.', "_");
     if ignore_case { key.to_ascii_lowercase() } else { key }
 }
@@ -78,8 +71,8 @@ mod tests {
 
     #[test]
     fn names_that_differ_in_case_collide_only_if_file_names_ignore_case() {
-        assert_eq!(normalized("Orders.eu", true), normalized("orders_EU", true));
-        assert_ne!(normalized("Orders", false), normalized("orders", false));
+        assert_eq!(collision_key("Orders.eu", true), collision_key("orders_EU", true));
+        assert_ne!(collision_key("Orders", false), collision_key("orders", false));
     }
 
     #[test]

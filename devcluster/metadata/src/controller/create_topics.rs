@@ -184,19 +184,25 @@ impl Controller {
             let message = format!("Topic '{name}' already exists.");
             return Err(Refusal::new(ErrorCode::TOPIC_ALREADY_EXISTS, message));
         }
-        if !topic_name::may_collide(name) {
+
+        let ignore_case = self.config.file_names_ignore_case;
+        if !topic_name::may_collide(name, ignore_case) {
             return Ok(());
         }
         let taken = pending.collisions.get_or_insert_with(|| {
-            let names = self.image.topics().map(|t| t.name.as_ref()).filter(|n| topic_name::may_collide(n));
-            names.map(|n| (topic_name::collision_key(n), n.to_owned())).collect()
+            let names = self
+                .image
+                .topics()
+                .map(|t| t.name.as_ref())
+                .filter(|n| topic_name::may_collide(n, ignore_case));
+            names.map(|n| (topic_name::collision_key(n, ignore_case), n.to_owned())).collect()
         });
-        match taken.get(&topic_name::collision_key(name)) {
+        match taken.get(&topic_name::collision_key(name, ignore_case)) {
             Some(other) => Err(illegal(format!("Topic '{name}' collides with existing topic: {other}"))),
             None => {
                 // Kafka does not compare the names of one request, but two topics must never share a directory.
-                if topic_name::FILE_NAMES_IGNORE_CASE {
-                    taken.insert(topic_name::collision_key(name), name.to_owned());
+                if ignore_case {
+                    taken.insert(topic_name::collision_key(name, ignore_case), name.to_owned());
                 }
                 Ok(())
             }

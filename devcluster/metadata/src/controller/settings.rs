@@ -30,6 +30,8 @@ pub struct ControllerConfig {
     pub max_idle: Option<Duration>,
     /// Ids of all voters. Features can only be changed if all of them are registered.
     pub quorum: Vec<NodeId>,
+    /// True if the file system would give `Orders` and `orders` the same directories.
+    pub file_names_ignore_case: bool,
     /// Static configs of the node.
     pub static_config: BTreeMap<String, String>,
     /// Planted bugs, which tests must detect.
@@ -60,6 +62,7 @@ impl Default for ControllerConfig {
             patience: BTreeMap::new(),
             max_idle: Some(Duration::from_millis(500)),
             quorum: Vec::new(),
+            file_names_ignore_case: false,
             static_config: BTreeMap::new(),
             #[cfg(feature = "mutants")]
             mutants: Mutants::default(),

@@ -82,6 +82,23 @@ fn invalid_existing_and_colliding_topic_names_are_rejected() {
 }
 
 #[test]
+fn names_that_differ_in_case_are_rejected_only_if_file_names_ignore_case() {
+    for (file_names_ignore_case, expected) in
+        [(true, ErrorCode::INVALID_TOPIC_EXCEPTION), (false, ErrorCode::NONE)]
+    {
+        let mut config = TestCluster::config();
+        config.file_names_ignore_case = file_names_ignore_case;
+        let mut cluster = TestCluster::with_config(config, 27, &[]);
+        cluster.start_brokers(&[1]);
+
+        let answer = cluster.create_topics(vec![placed("orders", 1, 1), placed("Orders", 1, 1)]);
+        let codes: Vec<_> = answer.topics.iter().map(|topic| ErrorCode(topic.error_code)).collect();
+        assert_eq!(codes, [ErrorCode::NONE, expected]);
+        assert_eq!(code(&mut cluster, placed("ORDERS", 1, 1)), expected);
+    }
+}
+
+#[test]
 fn duplicate_topic_in_a_request_is_rejected_with_one_result() {
     let mut cluster = TestCluster::new();
     cluster.start_brokers(&[1]);
