@@ -246,6 +246,9 @@ impl<C: Core> NodeLoop<C> {
             channel.write_turn(&self.hub);
         }
 
+        if let Some(warning) = self.hub.warning.take() {
+            (self.log)(Level::Warn, &warning);
+        }
         let took = Clock::now().mono - now.mono;
         if took >= LOGGED_TURN {
             let seconds = took.as_secs_f64();

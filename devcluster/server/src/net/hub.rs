@@ -18,6 +18,9 @@ use crate::net::login::LoginRules;
 /// Size of the buffer for reading and for encrypting. All sockets share it, so that idle connections need no memory.
 const SCRATCH_BYTES: usize = 64 * 1024;
 
+/// Minimum time between two warnings about connections, because refused clients try again at once.
+const WARNING_INTERVAL_SECONDS: u64 = 60;
+
 /// Outbound connection, possibly still being established.
 pub(crate) struct Link {
     pub(crate) task: AbortHandle,
@@ -50,6 +53,10 @@ pub(crate) struct Hub {
     /// Number of seconds that the node has been running, without the time in which it was paused.
     pub(crate) seconds: Cell<u64>,
     last_conn: Cell<u64>,
+    /// Warning that the node's loop has yet to log.
+    pub(crate) warning: Cell<Option<String>>,
+    /// Value of `seconds` from which the next warning is logged.
+    next_warning: Cell<u64>,
 }
 
 impl Hub {
@@ -69,6 +76,8 @@ impl Hub {
             starved: RefCell::default(),
             seconds: Cell::new(0),
             last_conn: Cell::new(0),
+            warning: Cell::new(None),
+            next_warning: Cell::new(0),
         }
     }
 
@@ -76,6 +85,15 @@ impl Hub {
     pub(crate) fn push(&self, event: Event) {
         self.events.borrow_mut().push_back(event);
         self.wake.notify_one();
+    }
+
+    /// Logs a warning about connections, unless there was one recently.
+    pub(crate) fn warn(&self, message: String) {
+        if self.seconds.get() >= self.next_warning.get() {
+            self.next_warning.set(self.seconds.get() + WARNING_INTERVAL_SECONDS);
+            self.warning.set(Some(message));
+            self.wake.notify_one();
+        }
     }
 
     /// Cuts the links to exactly these ports and restores all others.

@@ -1,5 +1,6 @@
 //! Accepts inbound connections within the limits.
 
+use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,12 +16,20 @@ use crate::net::hub::Hub;
 /// connections are closed; retrying without a pause would only use CPU time.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
+const LIMIT_HINT: &str = "close unused clients, or raise a low `ulimit -n` and start the cluster again";
+
 /// Accepts connections until the node ends.
 pub(crate) async fn accept(hub: Rc<Hub>, socket: TcpListener, listener: Listener) {
     loop {
         match socket.accept().await {
             Ok((stream, remote)) => admit(&hub, stream, remote, listener),
-            Err(_) => tokio::time::sleep(ACCEPT_RETRY).await,
+            Err(error) => {
+                // A client that gives up early is no problem of the node.
+                if error.kind() != ErrorKind::ConnectionAborted {
+                    hub.warn(format!("cannot accept connections: {error}; {LIMIT_HINT}"));
+                }
+                tokio::time::sleep(ACCEPT_RETRY).await;
+            }
         }
     }
 }
@@ -57,11 +66,19 @@ fn admit(hub: &Rc<Hub>, stream: TcpStream, remote: SocketAddr, listener: Listene
 /// machine all clients use it.
 fn has_room(hub: &Hub, remote: SocketAddr) -> bool {
     if !remote.ip().is_loopback() && hub.conns_from(remote.ip()) >= hub.limits.connections_per_ip {
+        let limit = hub.limits.connections_per_ip;
+        hub.warn(format!(
+            "{} has reached its limit of {limit} connections; close unused clients",
+            remote.ip()
+        ));
         return false;
     }
     if hub.conns.borrow().len() < hub.limits.connections {
         return true;
     }
+
+    let limit = hub.limits.connections;
+    hub.warn(format!("the node has reached its limit of {limit} connections; {LIMIT_HINT}"));
     let Some((conn, channel)) = hub.oldest_silent() else { return false };
     hub.conns.borrow_mut().remove(&conn);
     channel.give_up();

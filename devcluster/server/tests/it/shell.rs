@@ -5,7 +5,7 @@ use std::io::{self, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Condvar, Mutex};
+use std::sync::{Arc, Condvar, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -153,6 +153,7 @@ impl Core for Echo {
 struct Running {
     handle: NodeHandle<(usize, Vec<String>)>,
     address: SocketAddr,
+    log: mpsc::Receiver<String>,
 }
 
 fn start_with(limits: Limits, file: Option<Arc<dyn DiskFile>>) -> Running {
@@ -163,15 +164,16 @@ fn start_on(listener: Listener, limits: Limits, file: Option<Arc<dyn DiskFile>>)
     kr_test_support::machine::raise_file_limit();
     let socket = TcpListener::bind(("127.0.0.1", 0)).expect("bind");
     let address = socket.local_addr().expect("address");
+    let (lines, log) = mpsc::channel();
     let config = ServerConfig {
         name: "echo".to_owned(),
         listeners: vec![(listener, socket)],
         limits,
         flush: FlushPool::default(),
-        log: Box::new(|_: Level, _: &str| {}),
+        log: Box::new(move |_: Level, line: &str| drop(lines.send(line.to_owned()))),
     };
     let handle = NodeServer::spawn(config, move |_| Ok(Echo { file, ..Echo::default() })).expect("a thread");
-    Running { handle, address }
+    Running { handle, address, log }
 }
 
 fn start() -> Running {
@@ -382,6 +384,21 @@ fn connection_that_never_asked_makes_room_at_the_limit() {
     let _ = fourth.write_all(&framed(b"e4").concat());
     assert!(receive(&mut fourth).is_err());
     assert_eq!(ask(&mut good, b"echo"), b"echo");
+}
+
+#[test]
+fn connection_limit_is_logged_once_with_a_hint() {
+    let node = start_with(Limits { connections: 1, ..Limits::default() }, None);
+    let warnings = || node.log.try_iter().filter(|line| line.contains("ulimit -n")).count();
+    let mut admitted = node.connect();
+    assert_eq!(ask(&mut admitted, b"echo"), b"echo");
+    assert_eq!(warnings(), 0);
+
+    for _ in 0..3 {
+        assert!(receive(&mut node.connect()).is_err());
+        assert_eq!(ask(&mut admitted, b"echo"), b"echo");
+    }
+    assert_eq!(warnings(), 1);
 }
 
 #[test]
