@@ -459,3 +459,16 @@ fn missing_upgrade_is_one_blocker() {
         "{page}"
     );
 }
+
+#[test]
+fn concurrent_runs_of_prepare_keep_the_options_of_both() {
+    let team = &Team::prepared();
+    std::thread::scope(|scope| {
+        for option in ["--controller-service first-option", "--controller-file /second-option"] {
+            scope.spawn(move || assert_eq!(team.run(&format!("prepare m {option}")).code, 0));
+        }
+    });
+
+    let stored = team.read("m/migration.toml");
+    assert!(stored.contains("first-option") && stored.contains("second-option"), "{stored}");
+}

@@ -1,17 +1,16 @@
 //! `kr migrate export`: writes all data that a cluster stores in ZooKeeper to a document.
 
-use std::fs;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use jiff::Timestamp;
+use kr_client::private_file::replace_private;
 use kr_migrate::source::dump::Dump;
 
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
-use crate::config::secrets::{ExistingFile, open_private};
 use crate::error::stdout_error;
 
 const EXAMPLES: &str = "Examples:
@@ -61,10 +60,7 @@ pub(super) fn write(dump: &Dump, path: &Path) -> Result<(), CliError> {
 
 /// Writes the document to a temporary file and renames it, so that the target is never incomplete.
 fn write_whole(dump: &Dump, path: &Path) -> std::io::Result<()> {
-    let mut beside = path.as_os_str().to_owned();
-    beside.push(".part");
-    let beside = PathBuf::from(beside);
-    let written = open_private(&beside, ExistingFile::Overwrite).and_then(|file| {
+    replace_private(path, |file| {
         let out = BufWriter::with_capacity(1 << 20, file);
         let mut out = if path.extension().is_some_and(|extension| extension == "gz") {
             // Buffer the output, because the dump is written in small pieces and each write to the encoder is slow.
@@ -78,13 +74,5 @@ fn write_whole(dump: &Dump, path: &Path) -> std::io::Result<()> {
         };
         out.flush()?;
         out.get_ref().sync_all()
-    });
-    match written {
-        Ok(()) => fs::rename(&beside, path),
-        Err(error) => {
-            // Remove the incomplete file.
-            let _ = fs::remove_file(&beside);
-            Err(error)
-        }
-    }
+    })
 }

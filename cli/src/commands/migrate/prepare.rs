@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use kr_client::file_lock::UpdateLock;
 use kr_kafka::finding::Severity;
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
@@ -157,8 +158,25 @@ fn copy_sample(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
 /// Runs `kr migrate prepare`: stores the options, writes the files of the nodes, the scripts and the brief, and shows the
 /// verdict. Exits with [`Exit::CONDITION`] unless the cluster is ready.
 pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let path = args.inputs.folder.path.as_deref().unwrap_or(Path::new(sample::DEFAULT_FOLDER));
+    // If the folder cannot be created, the first write reports that.
+    let is_new = !path.exists() && std::fs::create_dir_all(path).is_ok();
+    let _lock = UpdateLock::for_dir(path)
+        .await
+        .map_err(|error| CliError::failed(format!("cannot write to {}", path.display())).caused_by(error))?;
+
+    let outcome = prepare(path, args, context).await;
+    if is_new && outcome.is_err() {
+        // This removes only an empty folder.
+        let _ = std::fs::remove_dir(path);
+    }
+    outcome
+}
+
+/// Prepares the folder, whose lock the caller holds.
+async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
     let command_line = args.inputs.folder.typed.lasting(&context.environment)?;
-    let mut folder = open_folder(args, context)?;
+    let mut folder = open_folder(path, args, context)?;
     let values = with_stored_options(&folder, command_line);
     let options = values.parse()?;
     select_brokers(&options.global, context)?;
@@ -250,8 +268,7 @@ fn show(prepared: PreparedFolder, inputs: &Inputs, context: &mut Context) -> Res
 }
 
 /// Returns the existing folder or a new one. With `--sample`, it copies the sample into it.
-fn open_folder(args: &PrepareArgs, context: &mut Context) -> Result<Folder, CliError> {
-    let path = args.inputs.folder.path.as_deref().unwrap_or(Path::new(sample::DEFAULT_FOLDER));
+fn open_folder(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Folder, CliError> {
     context.migration_folder = Some(path.to_owned());
     let mut folder =
         Folder::open(path)?.unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });
