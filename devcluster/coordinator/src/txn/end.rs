@@ -47,9 +47,9 @@ fn end_in_same_epoch(current: &Transaction, request: &EndTransaction, now: Now) 
             let next = current.enter(State::Prepare(request.ending), now);
             Ok(End::Prepare(Transaction { client_version: 0, ..next }))
         }
-        State::Prepare(ending) if ending == request.ending => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
+        State::Prepare(_) => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
         State::Complete(ending) if ending == request.ending => Ok(End::Repeated),
-        State::Empty | State::Prepare(_) | State::Complete(_) => Err(ErrorCode::INVALID_TXN_STATE),
+        State::Empty | State::Complete(_) => Err(ErrorCode::INVALID_TXN_STATE),
     }
 }
 
@@ -69,8 +69,7 @@ fn end_with_bump(
     let has_current_epoch = request.producer == current.producer;
     let has_valid_epoch = match current.state {
         State::Empty | State::Ongoing => has_current_epoch,
-        State::Prepare(_) => is_retry,
-        State::Complete(_) => is_retry || has_current_epoch,
+        State::Prepare(_) | State::Complete(_) => is_retry || has_current_epoch,
     };
     if !has_valid_epoch {
         return Err(ErrorCode::PRODUCER_FENCED);
@@ -78,10 +77,9 @@ fn end_with_bump(
 
     match current.state {
         State::Ongoing => prepare(current, request, spare, now),
+        State::Prepare(_) => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
         // A retry must ask for the outcome that was recorded.
-        State::Prepare(ending) if ending == request.ending => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
         State::Complete(ending) if is_retry && ending == request.ending => Ok(End::Repeated),
-        State::Prepare(_) => Err(ErrorCode::INVALID_TXN_STATE),
         State::Complete(_) if is_retry => Err(ErrorCode::INVALID_TXN_STATE),
         // No transaction is open. There is nothing to abort either, but the client expects a new epoch.
         State::Empty | State::Complete(_) => match request.ending {

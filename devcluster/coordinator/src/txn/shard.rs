@@ -204,13 +204,21 @@ impl TxnShard {
         Ok(())
     }
 
-    /// Returns the state of a transactional id, or an error if it has a pending change.
+    /// Returns the state of a transactional id, or an error if it has a pending change or pending markers.
+    ///
+    /// As in Kafka, this comes before any check of the producer. EndTxn is answered before the markers are written, so
+    /// a healthy producer may already use the id and epoch of its next transaction.
     fn current(&self, id: &str) -> Result<&Transaction, ErrorCode> {
         let entry = self.entries.get(id).ok_or(ErrorCode::INVALID_PRODUCER_ID_MAPPING)?;
         if entry.change.is_some() {
             return Err(ErrorCode::CONCURRENT_TRANSACTIONS);
         }
-        entry.current.as_ref().ok_or(ErrorCode::INVALID_PRODUCER_ID_MAPPING)
+
+        let current = entry.current.as_ref().ok_or(ErrorCode::INVALID_PRODUCER_ID_MAPPING)?;
+        match current.state {
+            State::Prepare(_) => Err(ErrorCode::CONCURRENT_TRANSACTIONS),
+            State::Empty | State::Ongoing | State::Complete(_) => Ok(current),
+        }
     }
 
     fn init(

@@ -14,7 +14,7 @@ fn version_1_keeps_the_epoch_and_recognizes_retries() {
     assert_eq!(rig.end(producer, 0, Ending::Commit), Ok(producer));
     assert_eq!(rig.state(), "PrepareCommit");
     assert_eq!(rig.end(producer, 0, Ending::Commit), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
-    assert_eq!(rig.end(producer, 0, Ending::Abort), Err(ErrorCode::INVALID_TXN_STATE));
+    assert_eq!(rig.end(producer, 0, Ending::Abort), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
     assert_eq!(rig.add(producer, 0, &[0]), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
     rig.write_markers();
     assert_eq!(rig.state(), "CompleteCommit");
@@ -67,6 +67,57 @@ fn version_2_rotates_the_producer_id_when_its_epochs_are_used_up() {
     rig.write_markers();
     assert_eq!(rig.describe().producer_id.0, 5000, "the new producer id survives a change of leader");
     assert_eq!(rig.end(producer, 2, Ending::Abort), Ok(next), "the answer was lost");
+    assert_eq!(rig.add(next, 2, &[0]), Ok(()));
+}
+
+#[test]
+fn version_2_abort_is_retried_while_earlier_markers_are_pending() {
+    for ending in [Ending::Commit, Ending::Abort] {
+        let mut rig = Rig::new();
+        let first = rig.init();
+        rig.add(first, 2, &[0]).unwrap();
+        let second = rig.end(first, 2, ending).unwrap();
+
+        assert_eq!(rig.end(second, 2, Ending::Abort), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
+        assert_eq!(rig.markers.iter().map(|markers| markers.ending).collect::<Vec<_>>(), [ending]);
+
+        rig.write_markers();
+        assert_eq!(rig.end(second, 2, Ending::Abort), Ok(second.bumped()));
+    }
+}
+
+#[test]
+fn version_2_fences_other_epochs_after_the_markers_are_written() {
+    let mut rig = Rig::new();
+    let replaced = rig.init();
+    let first = rig.init();
+    rig.add(first, 2, &[0]).unwrap();
+    let second = rig.end(first, 2, Ending::Commit).unwrap();
+
+    assert_eq!(rig.end(replaced, 2, Ending::Abort), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
+
+    rig.write_markers();
+    assert_eq!(rig.end(replaced, 2, Ending::Abort), Err(ErrorCode::PRODUCER_FENCED));
+    assert_eq!(rig.end(second.bumped(), 2, Ending::Abort), Err(ErrorCode::PRODUCER_FENCED));
+    assert_eq!(rig.end(first, 2, Ending::Abort), Err(ErrorCode::INVALID_TXN_STATE), "it has committed");
+}
+
+#[test]
+fn rotated_producer_id_is_retried_while_markers_are_pending() {
+    let mut rig = Rig::new();
+    let mut producer = rig.init();
+    while !producer.is_exhausted() {
+        producer = rig.init();
+    }
+    rig.add(producer, 2, &[0]).unwrap();
+    let next = rig.end(producer, 2, Ending::Commit).unwrap();
+    assert_ne!(next.id, producer.id);
+
+    assert_eq!(rig.add(next, 2, &[0]), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
+    assert_eq!(rig.end(next, 2, Ending::Abort), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
+    assert_eq!(rig.init_as(Some(next)), Err(ErrorCode::CONCURRENT_TRANSACTIONS));
+
+    rig.write_markers();
     assert_eq!(rig.add(next, 2, &[0]), Ok(()));
 }
 
