@@ -28,6 +28,10 @@ pub struct Housekeeping {
     queue: Arc<Mutex<Queue>>,
 }
 
+/// Position in the queue of chores, see [`Housekeeping::mark`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ChoreMark(u64);
+
 /// State of a path after the pending chores, as far as it is known without them.
 enum Outlook {
     /// The disk shows the state, after the chores that concern the path.
@@ -60,6 +64,16 @@ impl Housekeeping {
     pub fn finish(&self) {
         let entries = self.queue().oldest(usize::MAX);
         self.perform(&entries);
+    }
+
+    /// Returns a mark behind the pending chores, for an answer that must wait for them.
+    pub fn mark(&self) -> ChoreMark {
+        ChoreMark(self.queue().pin())
+    }
+
+    /// Returns true if all chores before a mark are done, and their errors were taken.
+    pub fn has_reached(&self, mark: ChoreMark) -> bool {
+        self.queue().is_done_below(mark.0)
     }
 
     /// Drops the chores that have not begun, as a crash does.

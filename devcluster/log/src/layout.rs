@@ -100,6 +100,13 @@ pub fn parse_partition_dir(name: &str) -> Option<PartitionDir> {
     Some(PartitionDir { topic, partition, state: DirState::Current })
 }
 
+/// Returns the id in a name from [`partition_dir_in`].
+pub fn id_in_dir_name(name: &str) -> Option<Uuid> {
+    let (_, ending) = name.rsplit_once('.')?;
+    let (id, _state) = ending.split_once('-')?;
+    Uuid::try_parse(id).ok()
+}
+
 fn split_partition(name: &str) -> Option<(String, PartitionId)> {
     let (topic, partition) = name.rsplit_once('-')?;
     if topic.is_empty() || !partition.bytes().all(|byte| byte.is_ascii_digit()) {

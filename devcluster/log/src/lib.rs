@@ -37,10 +37,11 @@ pub use config::{CleanupPolicy, Compression, LogConfig, TimestampType};
 pub use disk::{Chore, DirEntry, DirLock, Disk, DiskFile, FreeSpace, RealDisk};
 pub use epoch_cache::{EpochCache, EpochEnd, EpochStart};
 pub use error::{AppendError, LogError, ReadError, RecordError};
-pub use housekeeping::Housekeeping;
+pub use housekeeping::{ChoreMark, Housekeeping};
 pub use index::AbortedTransaction;
 pub use log::{
-    Appended, DeletedSegment, Dirt, FlushMark, FlushRequest, FoundTimestamp, Log, OpenLog, Recovered,
+    Appended, DeletedSegment, DeletionReason, Dirt, FlushMark, FlushRequest, FoundTimestamp, Log, OpenLog,
+    Recovered,
 };
 pub use piece::{FileRange, Piece};
 pub use producer_state::ProducerView;

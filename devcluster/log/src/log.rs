@@ -103,6 +103,19 @@ pub struct DeletedSegment {
     pub base_offset: Offset,
     /// Size of its batches in bytes.
     pub bytes: u64,
+    /// Reason for the deletion.
+    pub reason: DeletionReason,
+}
+
+/// Reason why a segment is deleted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeletionReason {
+    /// All its records are below the log start offset.
+    BelowStart,
+    /// The log exceeds `retention.bytes`.
+    Size,
+    /// Its newest record is older than `retention.ms`.
+    Age,
 }
 
 /// Files to sync, in order. Call [`Log::flushed`] when all are synced.

@@ -3,17 +3,14 @@
 //! The first directory also contains the metadata log, so a node cannot run without it. If another directory fails,
 //! only its replicas go offline.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use kr_log::checkpoint::{self, Offsets};
-use kr_log::layout::{self, DirState};
 use kr_log::meta_properties::MetaProperties;
-use kr_log::{DirEntry, Disk, LogError, clean_shutdown, partition_metadata};
+use kr_log::{Disk, LogError, clean_shutdown};
 use kr_wire::ids::{DirectoryId, PartitionId};
 
 use crate::config::NodeConfig;
-use crate::partition_key::PartitionKey;
 
 /// Log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,9 +21,6 @@ pub(crate) struct LogDir {
     pub(crate) is_online: bool,
     /// Number of logs in the directory.
     logs: usize,
-    /// Names of the subdirectories with logs at startup. The directory of any other log does not exist before its first
-    /// write, so the node does not have to search for it. `None` if the names are unknown.
-    found: Option<BTreeSet<String>>,
 }
 
 /// Log directories of a node. There is at least one.
@@ -35,23 +29,12 @@ pub(crate) struct LogDirs {
     dirs: Vec<LogDir>,
     /// Directories selected for replicas that do not exist yet.
     wanted: BTreeMap<(String, PartitionId), PathBuf>,
-    /// Moves that were interrupted when the node stopped, with their target directories.
-    interrupted: BTreeMap<PartitionKey, PathBuf>,
 }
 
 impl LogDir {
     fn new(path: &Path, id: Option<DirectoryId>) -> Self {
-        Self { path: path.to_owned(), id, is_online: id.is_some(), logs: 0, found: None }
+        Self { path: path.to_owned(), id, is_online: id.is_some(), logs: 0 }
     }
-}
-
-/// Location of a partition's log.
-pub(crate) struct LogLocation {
-    pub(crate) dir: PathBuf,
-    /// True if the directory does not exist yet.
-    pub(crate) is_new: bool,
-    /// True if there was a log of an earlier topic with the same name.
-    pub(crate) is_stray: bool,
 }
 
 impl LogDirs {
@@ -62,7 +45,7 @@ impl LogDirs {
             LogDir::new(path, id)
         });
         let dirs = [LogDir::new(&config.log_dir, Some(first))].into_iter().chain(more).collect();
-        Self { dirs, wanted: BTreeMap::new(), interrupted: BTreeMap::new() }
+        Self { dirs, wanted: BTreeMap::new() }
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &LogDir> {
@@ -132,19 +115,6 @@ impl LogDirs {
         chosen.or_else(|| online().min_by_key(|dir| dir.logs)).map(|dir| dir.path.clone())
     }
 
-    /// Returns true if there may be a log of this partition.
-    pub(crate) fn may_hold(&self, topic: &str, partition: PartitionId) -> bool {
-        let may_hold_logs = |dir: &LogDir| dir.found.as_ref().is_none_or(|found| !found.is_empty());
-        self.iter().any(may_hold_logs)
-            && !self.candidates(&layout::partition_dir(topic, partition)).is_empty()
-    }
-
-    /// Returns the paths in the online log directories at which there may be a log with this name.
-    pub(crate) fn candidates(&self, name: &str) -> Vec<PathBuf> {
-        let may_hold = |dir: &&LogDir| dir.found.as_ref().is_none_or(|found| found.contains(name));
-        self.iter().filter(|dir| dir.is_online).filter(may_hold).map(|dir| dir.path.join(name)).collect()
-    }
-
     pub(crate) fn count(&mut self, path: &Path) {
         if let Some(dir) = self.dirs.iter_mut().find(|dir| path.starts_with(&dir.path)) {
             dir.logs += 1;
@@ -172,54 +142,6 @@ impl LogDirs {
         }
         Ok(clean)
     }
-
-    /// Reads a checkpoint from all directories. Skips files that cannot be read, and adds their errors to `unreadable`.
-    pub(crate) fn checkpoints(&self, disk: &dyn Disk, file: &str, unreadable: &mut Vec<LogError>) -> Offsets {
-        let mut all = Offsets::new();
-        for dir in self.online() {
-            match checkpoint::read_offsets(disk, &dir.join(file)) {
-                Ok(offsets) => all.extend(offsets),
-                Err(error) => unreadable.push(error),
-            }
-        }
-        all
-    }
-
-    /// Finds the logs in the online directories, and deletes the leftovers of a stopped node: deleted logs and incomplete
-    /// copies. Interrupted moves start again after their logs are open.
-    pub(crate) fn find_logs(&mut self, disk: &dyn Disk) {
-        let Self { dirs, interrupted, .. } = self;
-        for LogDir { path: dir, found: known, .. } in dirs.iter_mut().filter(|dir| dir.is_online) {
-            let Ok(entries) = disk.list(dir) else { continue };
-            let logs = known.insert(BTreeSet::new());
-            let is_partition = |entry: &DirEntry| entry.is_dir && entry.name != layout::METADATA_DIR;
-            for entry in entries.into_iter().filter(is_partition) {
-                let Some(found) = layout::parse_partition_dir(&entry.name) else { continue };
-                let leftover = dir.join(&entry.name);
-                match found.state {
-                    DirState::Stray => continue,
-                    DirState::Current => {
-                        logs.insert(entry.name);
-                        continue;
-                    }
-                    DirState::Deleted => {}
-                    DirState::Future => {
-                        if let Ok(Some(topic)) = partition_metadata::read(disk, &leftover) {
-                            let key = PartitionKey { topic, partition: found.partition };
-                            interrupted.insert(key, dir.clone());
-                        }
-                    }
-                }
-                // An error is ignored, because the leftovers only use disk space.
-                let _ = disk.remove_dir_all(&leftover);
-            }
-        }
-    }
-
-    /// The target directory of a move that was interrupted. It is returned once.
-    pub(crate) fn take_interrupted(&mut self, key: PartitionKey) -> Option<PathBuf> {
-        self.interrupted.remove(&key)
-    }
 }
 
 #[cfg(test)]
@@ -235,7 +157,7 @@ mod tests {
 
     fn three() -> LogDirs {
         let dir = |number| LogDir::new(Path::new(&format!("/data-{number}")), Some(id(number)));
-        LogDirs { dirs: (0..3).map(dir).collect(), wanted: BTreeMap::new(), interrupted: BTreeMap::new() }
+        LogDirs { dirs: (0..3).map(dir).collect(), wanted: BTreeMap::new() }
     }
 
     fn chosen(dirs: &mut LogDirs, assigned: Option<DirectoryId>) -> Option<PathBuf> {

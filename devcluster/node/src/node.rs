@@ -73,7 +73,10 @@ impl Node {
         unreadable: Vec<LogError>,
     ) -> Self {
         for dir in env.log_dirs.offline() {
-            let message = format!("cannot read meta.properties; log directory {} is offline", dir.display());
+            let message = format!(
+                "cannot read meta.properties or the logs; log directory {} is offline",
+                dir.display()
+            );
             env.log(Level::Error, message);
         }
         for error in unreadable {
@@ -114,7 +117,7 @@ impl Node {
             Event::Closed { conn } => {
                 // A producer with acks=0 may close its connection while its last requests wait.
                 for frame in self.env.mutes.remove(conn) {
-                    self.unmuted_frame(conn, frame);
+                    self.frame_without_delay(conn, frame);
                 }
                 self.env.conns.observe_close(conn, RequestOutcome::ClosedByClient);
                 let closed = self.env.conns.closed(conn);

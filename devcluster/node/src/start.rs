@@ -16,7 +16,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use crate::broker::Broker;
-use crate::broker::replica::Found;
+use crate::broker::replica::found::Found;
 use crate::config::{NodeConfig, QuorumMode, Settings, SettingsError, Voter};
 use crate::controller::ControllerState;
 use crate::env::Env;
@@ -223,19 +223,13 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
     };
 
     let mut unreadable_checkpoints = Vec::new();
-    let broker = config.roles.is_broker().then(|| {
-        log_dirs.find_logs(&*disk);
-        // Without a checkpoint, logs are recovered, replicated and cleaned from their first segments.
-        let mut read = |file| log_dirs.checkpoints(&*disk, file, &mut unreadable_checkpoints);
-        let found = Found {
-            clean,
-            recovery_points: read(layout::RECOVERY_POINT_CHECKPOINT),
-            log_starts: read(layout::LOG_START_CHECKPOINT),
-            high_watermarks: read(layout::HIGH_WATERMARK_CHECKPOINT),
-            cleaned: read(layout::CLEANER_CHECKPOINT),
-        };
-        Broker::new(found, &settings, &mut rng, now)
-    });
+    let broker = if config.roles.is_broker() {
+        let mut found = Found::new(clean, quorum.log.end_offset());
+        found.scan(&*disk, &mut log_dirs, &mut unreadable_checkpoints)?;
+        Some(Broker::new(found, &settings, &mut rng, now))
+    } else {
+        None
+    };
 
     Ok(Node::new(
         Env::new(config, settings, housekeeping, log_dirs, rng, now),

@@ -27,7 +27,8 @@ pub enum Chore {
     },
     /// Deletes a file if it exists.
     Remove(PathBuf),
-    /// Renames a directory durably, within its parent.
+    /// Renames a directory durably, within its parent. All earlier chores in the parent are done first, so a
+    /// checkpoint that was written before is on disk when the name becomes free.
     RenameDir {
         /// Old path.
         from: PathBuf,
@@ -91,8 +92,10 @@ impl Chore {
     pub(crate) fn directory(&self) -> &Path {
         let path = self.path();
         match self {
-            Self::RenameDir { .. } | Self::RemoveDir(_) => path,
-            Self::Write { .. } | Self::Rename { .. } | Self::Remove(_) => path.parent().unwrap_or(path),
+            Self::RemoveDir(_) => path,
+            Self::Write { .. } | Self::Rename { .. } | Self::Remove(_) | Self::RenameDir { .. } => {
+                path.parent().unwrap_or(path)
+            }
         }
     }
 

@@ -28,6 +28,8 @@ pub(super) struct Queue {
     /// Number of each entry under each of its paths.
     by_path: BTreeSet<(PathBuf, u64)>,
     next_number: u64,
+    /// Entries with a lower number keep their place, even if a newer version of their file follows.
+    pinned_below: u64,
     bytes: usize,
     /// Directories in which a chore has failed, each with the reason. Later chores there may depend on it.
     failed_dirs: Vec<(PathBuf, String)>,
@@ -45,7 +47,11 @@ impl Queue {
 
     /// Adds a chore, and drops the version of its file that is still waiting.
     pub(super) fn push(&mut self, chore: Chore) {
+        if matches!(chore, Chore::RenameDir { .. }) {
+            self.pin();
+        }
         if let Some(earlier) = self.last_for(chore.path())
+            && earlier.number >= self.pinned_below
             && chore.supersedes(&earlier.chore)
         {
             self.cancel(&earlier);
@@ -56,6 +62,17 @@ impl Queue {
         self.bytes += chore.bytes();
         self.by_path.extend(chore.paths().map(|path| (path.to_owned(), number)));
         self.entries.insert(number, Arc::new(Entry { number, chore, is_done: Mutex::new(false) }));
+    }
+
+    /// Keeps all pending chores in their place. Returns the number of the next one.
+    pub(super) fn pin(&mut self) -> u64 {
+        self.pinned_below = self.next_number;
+        self.next_number
+    }
+
+    /// Returns true if no chore with a lower number is pending, and no error is unreported.
+    pub(super) fn is_done_below(&self, number: u64) -> bool {
+        self.entries.range(..number).next().is_none() && self.unreported.is_empty()
     }
 
     pub(super) fn oldest(&self, count: usize) -> Vec<Arc<Entry>> {

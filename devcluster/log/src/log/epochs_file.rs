@@ -47,6 +47,13 @@ impl EpochsFile {
         self.durable = self.durable.max(version);
     }
 
+    /// Keeps flushes that have not begun from writing the file, whose path may soon belong to another log.
+    pub(super) fn cancel_saves(&self) {
+        if let Some(Ok(mut written)) = self.written.as_deref().map(Mutex::try_lock) {
+            *written = u64::MAX;
+        }
+    }
+
     fn is_saved(&self) -> bool {
         self.durable >= self.version
     }

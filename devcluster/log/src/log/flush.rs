@@ -195,23 +195,15 @@ impl Log {
     /// Closes the log of a deleted partition, and renames its directory to `<name>.<id>-delete`. Returns the new path,
     /// which the node must delete later, or `None` if there was no directory.
     pub fn mark_deleted(self, id: Uuid) -> Result<Option<PathBuf>, LogError> {
-        self.rename_dir(DirState::Deleted, id)
-    }
-
-    /// Closes the log of a partition that is not assigned to this broker, and renames its directory to
-    /// `<name>.<id>-stray`. The directory is kept. Returns the new path, or `None` if there was no directory.
-    pub fn mark_stray(self, id: Uuid) -> Result<Option<PathBuf>, LogError> {
-        self.rename_dir(DirState::Stray, id)
-    }
-
-    fn rename_dir(self, state: DirState, id: Uuid) -> Result<Option<PathBuf>, LogError> {
         if !self.has_dir {
             return Ok(None);
         }
+        self.epochs_file.cancel_saves();
+
         let from = &self.dir.path;
         let name = from.file_name().and_then(|name| name.to_str()).and_then(parse_partition_dir);
         let name = name.ok_or_else(|| LogError::corrupt(from, "its name is none of a partition"))?;
-        let to = from.with_file_name(partition_dir_in(state, &name.topic, name.partition, id));
+        let to = from.with_file_name(partition_dir_in(DirState::Deleted, &name.topic, name.partition, id));
         self.dir.disk.defer(Chore::RenameDir { from: from.clone(), to: to.clone() }).at("rename", from)?;
         Ok(Some(to))
     }

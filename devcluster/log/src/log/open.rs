@@ -180,7 +180,8 @@ impl Log {
                 self.seal_checked(*base)?;
             }
             let (extent, has_gaps) = self.check_segment(*base, *size)?;
-            previous_was_compacted = has_gaps && self.config.cleanup.compact;
+            // The current cleanup policy proves nothing, because it may have changed since the compaction.
+            previous_was_compacted = has_gaps;
             recovered.recovered_segments += 1;
             let has_invalid_tail = extent.valid < extent.file;
             if has_invalid_tail {
@@ -274,9 +275,15 @@ impl Log {
             self.changed = true;
             self.name_changes += 1;
         }
-        let start = log_start.unwrap_or(Offset::ZERO);
+
+        let mut start = log_start.unwrap_or(Offset::ZERO);
         if self.end < start {
-            return self.truncate_fully_and_start_at(start);
+            if self.size_bytes() == 0 {
+                return self.truncate_fully_and_start_at(start);
+            }
+            // Either the log has lost its end, or the checkpoint describes an earlier log with the same name. Kafka
+            // assumes the first and deletes all records. In doubt, they are kept.
+            start = Offset::ZERO;
         }
         self.start = start.max(self.first_segment_base());
         let cut = self.epochs.truncate_from_end(self.end);

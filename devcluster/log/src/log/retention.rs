@@ -3,7 +3,7 @@
 use kr_wire::ids::Offset;
 use kr_wire::time::{Mono, Now};
 
-use super::{DeletedFile, DeletedSegment, Log};
+use super::{DeletedFile, DeletedSegment, DeletionReason, Log};
 use crate::error::LogError;
 use crate::layout::FileKind;
 
@@ -16,16 +16,17 @@ impl Log {
         self.reap(now)?;
         self.high_watermark = high_watermark;
         self.producers.forget_ended_below(high_watermark);
-        let count = if self.is_being_cleaned { 0 } else { self.deletable(high_watermark, now)? };
-        if count == 0 {
+        let reasons = if self.is_being_cleaned { Vec::new() } else { self.deletable(high_watermark, now)? };
+        if reasons.is_empty() {
             return Ok(Vec::new());
         }
-        if count == self.segments.len() {
+
+        if reasons.len() == self.segments.len() {
             self.roll_to(self.end, now)?;
         }
-        let mut deleted = Vec::with_capacity(count);
-        for _ in 0..count {
-            deleted.push(self.delete_first_segment(now)?);
+        let mut deleted = Vec::with_capacity(reasons.len());
+        for reason in reasons {
+            deleted.push(self.delete_first_segment(reason, now)?);
         }
         self.advance_start(self.first_segment_base())?;
         self.drop_old_snapshots()?;
@@ -37,30 +38,34 @@ impl Log {
         self.producers.expire(now.wall_ms, self.config.producer_expiration);
     }
 
-    /// Returns the number of segments at the start of the log that can be deleted.
-    fn deletable(&self, high_watermark: Offset, now: Now) -> Result<usize, LogError> {
+    /// Returns a reason for each segment at the start of the log that can be deleted.
+    fn deletable(&self, high_watermark: Offset, now: Now) -> Result<Vec<DeletionReason>, LogError> {
         let by_policy = self.config.cleanup.delete;
         let mut excess = match self.config.retention_bytes {
             Some(limit) if by_policy => self.size_bytes().saturating_sub(limit),
             _ => 0,
         };
-        let mut count = 0;
+        let mut reasons = Vec::new();
         for (at, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(at + 1).map(|next| next.base);
             let end = next.unwrap_or(self.end);
             if end > high_watermark || (next.is_none() && segment.is_empty()) {
                 break;
             }
-            let below_start = next.is_some_and(|next| next <= self.start);
-            let too_large = excess > 0 && excess >= segment.size();
-            let may_go = below_start || too_large || (by_policy && self.is_too_old(at, now)?);
-            if !may_go {
+
+            let reason = if next.is_some_and(|next| next <= self.start) {
+                DeletionReason::BelowStart
+            } else if excess > 0 && excess >= segment.size() {
+                DeletionReason::Size
+            } else if by_policy && self.is_too_old(at, now)? {
+                DeletionReason::Age
+            } else {
                 break;
-            }
+            };
             excess = excess.saturating_sub(segment.size());
-            count += 1;
+            reasons.push(reason);
         }
-        Ok(count)
+        Ok(reasons)
     }
 
     fn is_too_old(&self, at: usize, now: Now) -> Result<bool, LogError> {
@@ -68,9 +73,9 @@ impl Log {
         Ok(self.segments[at].age(&self.dir, now.wall_ms)?.is_some_and(|age| age > limit))
     }
 
-    fn delete_first_segment(&mut self, now: Now) -> Result<DeletedSegment, LogError> {
+    fn delete_first_segment(&mut self, reason: DeletionReason, now: Now) -> Result<DeletedSegment, LogError> {
         let first = self.segments.first().expect("a log has at least one segment");
-        let deleted = DeletedSegment { base_offset: first.base, bytes: first.size() };
+        let deleted = DeletedSegment { base_offset: first.base, bytes: first.size(), reason };
         self.schedule_deletion(deleted.base_offset, now)?;
         self.segments.remove(0);
         self.name_changes += 1;

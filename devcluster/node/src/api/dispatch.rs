@@ -12,12 +12,13 @@
 use std::net::IpAddr;
 
 use bytes::Bytes;
-use kr_wire::api::{self, ApiRow};
+use kr_wire::api::{self, ApiKey, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::header::RequestHeader;
 use kr_wire::items::{self, RejectedItem};
 use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::primitives::DecodeError;
+use kr_wire::produce::ProduceRequest;
 
 use super::body::Body;
 use super::handlers::{api_versions, envelope};
@@ -26,6 +27,7 @@ use super::row::Row;
 use super::subjects::subjects;
 use super::unserved::{self, Unserved};
 use super::{access, faults, table};
+use crate::broker::replica::DIRECTORY_RETRY;
 use crate::config::node_secret::offered_secret;
 use crate::controller::{ControllerMethod, not_controller};
 use crate::env::responses::failed_envelope;
@@ -62,9 +64,38 @@ impl Node {
         }
     }
 
-    /// Handles a frame that does not have to wait for a throttle time. Reports it to the observer, checks the login, and
-    /// passes it on as a request.
+    /// Handles a frame that does not have to wait for a throttle time. A write to a recreated topic mutes its connection
+    /// until the old directory is renamed, because it would block the whole node.
     pub(crate) fn unmuted_frame(&mut self, conn: ConnId, frame: Bytes) {
+        if self.awaits_directory(conn, &frame) {
+            return self.env.mutes.put_back(
+                conn,
+                frame,
+                self.env.now.mono + DIRECTORY_RETRY,
+                &mut self.env.out,
+            );
+        }
+        self.frame_without_delay(conn, frame);
+    }
+
+    /// Returns true for a Produce request to a partition whose directory cannot be created yet.
+    fn awaits_directory(&self, conn: ConnId, frame: &Bytes) -> bool {
+        let Some(broker) = &self.broker else { return false };
+        if !broker.replicas.is_removing_logs() {
+            return false;
+        }
+
+        let is_logged_in =
+            self.env.conns.get(conn).is_some_and(|state| matches!(state.stage, Stage::LoggedIn));
+        let Ok((header, length)) = RequestHeader::decode(frame) else { return false };
+        is_logged_in
+            && header.api_key == ApiKey::Produce as i16
+            && ProduceRequest::decode(header.api_version, &frame.slice(length..))
+                .is_ok_and(|request| broker.replicas.must_delay(self.quorum.image(), &request))
+    }
+
+    /// Reports a frame to the observer, checks the login, and passes it on as a request.
+    pub(crate) fn frame_without_delay(&mut self, conn: ConnId, frame: Bytes) {
         let Some(state) = self.env.conns.get(conn) else { return };
         let listener = state.listener;
         let client = state.remote.ip();

@@ -11,7 +11,7 @@ use super::coordinators::CoordinatorDriver;
 use super::group::GroupDriver;
 use super::lifecycle::{Consequence, Identity};
 use super::replica::ReplicaDriver;
-use super::replica::preload::Joining;
+use super::replica::joining::Joining;
 use super::replica::produce::produce_decided;
 use super::replica::waits::{CoordinatorKind, Owner};
 use super::share::ShareDriver;
@@ -80,12 +80,10 @@ impl BrokerDriver<'_> {
         self.broker.auto_create.tick(self.env, self.quorum);
     }
 
-    /// Writes the high watermarks, recovery points and log start offsets, unless logs are still being opened.
+    /// Writes the checkpoints, unless logs are still being opened.
     pub(crate) fn checkpoint(&mut self) {
         if self.broker.is_serving {
-            let mut replicas = self.replica_driver();
-            replicas.checkpoint_high_watermarks();
-            replicas.checkpoint_recovery_points();
+            self.replica_driver().checkpoint_all();
         }
     }
 
@@ -113,7 +111,7 @@ impl BrokerDriver<'_> {
     /// Informs everything that waits for a partition that has changed, then sends the requests of the replicas.
     fn run_replicas(&mut self) -> bool {
         let touched = self.broker.replicas.take_touched();
-        let moved = !touched.is_empty();
+        let mut moved = !touched.is_empty();
         for key in touched {
             for (owner, code) in self.broker.replicas.examine(key) {
                 self.append_decided(owner, code);
@@ -122,6 +120,13 @@ impl BrokerDriver<'_> {
             self.replica_driver().wake_delete_records(key);
             self.share_driver().partition_moved_for_shares(key);
         }
+        // A follower could truncate its log and write checkpoints, which would lack the logs that are not open yet.
+        if !self.broker.is_serving {
+            return moved;
+        }
+
+        self.replica_driver().release_names();
+        moved |= self.replica_driver().save_log_starts();
         let epoch = self.broker.lifecycle.epoch();
         self.replica_driver().send_requests(epoch) || moved
     }
@@ -212,7 +217,10 @@ impl BrokerDriver<'_> {
             self.replica_driver().publish_to_replicas(delta);
             self.publish_to_others(delta);
         } else {
-            self.replica_driver().expect_logs(delta);
+            #[cfg(feature = "mutants")]
+            if self.env.config.mutants.opens_logs_during_replay {
+                self.replica_driver().remove_logs_during_replay();
+            }
             self.start_serving();
         }
     }
@@ -226,15 +234,8 @@ impl BrokerDriver<'_> {
 
     /// Opens the next logs and assigns the next replicas before the broker takes part.
     pub(crate) fn continue_start(&mut self) {
-        if !self.broker.is_serving {
-            self.replica_driver().open_logs_ahead();
-        }
-        self.assign_next_replicas();
-    }
-
-    fn assign_next_replicas(&mut self) {
-        let Some(joining) = &mut self.broker.joining else { return };
-        joining.next_group().iter().for_each(|change| self.replica_driver().partition_changed(change));
+        let Broker { joining: Some(joining), replicas, .. } = self.broker else { return };
+        joining.assign_next(&mut ReplicaDriver { replicas, quorum: self.quorum, env: self.env });
     }
 
     /// Starts to lead and follow partitions after the metadata contains this run's registration, which ended all
@@ -249,12 +250,12 @@ impl BrokerDriver<'_> {
         if registered.is_none() || self.broker.lifecycle.epoch() != registered {
             return false;
         }
-        if self.broker.replicas.preload.is_pending() {
-            return false;
-        }
+
         if self.broker.joining.is_none() {
+            // Every log is older than the registration, so this is the first metadata that knows all their topics.
+            self.replica_driver().remove_leftovers();
             self.broker.joining = Some(Joining::new(image.clone()));
-            self.assign_next_replicas();
+            self.continue_start();
         }
         let Some(joining) = self.broker.joining.take_if(|joining| !joining.has_more()) else { return false };
         self.broker.is_serving = true;
@@ -266,7 +267,6 @@ impl BrokerDriver<'_> {
         let since = Delta::between(joining.image(), image);
         self.replica_driver().publish_to_replicas(&Delta { brokers: all.brokers.clone(), ..since });
         self.publish_to_others(&all);
-        self.broker.replicas.preload.clear();
         true
     }
 

@@ -21,8 +21,9 @@ use rand_chacha::rand_core::Rng;
 use self::auto_create::AutoCreate;
 use self::group::Groups;
 use self::lifecycle::Lifecycle;
-use self::replica::preload::Joining;
-use self::replica::{Found, Replicas};
+use self::replica::Replicas;
+use self::replica::found::Found;
+use self::replica::joining::Joining;
 use self::share::Shares;
 use self::txn::Transactions;
 use crate::config::Settings;
@@ -91,11 +92,7 @@ impl Broker {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        let replicas = if self.is_serving {
-            self.replicas.next_deadline()
-        } else {
-            self.replicas.preload.next_deadline()
-        };
+        let replicas = if self.is_serving { self.replicas.next_deadline() } else { None };
         [
             self.lifecycle.next_deadline(),
             replicas,
@@ -113,7 +110,7 @@ impl Broker {
     pub(crate) fn close(self, env: &Env) -> Result<(), kr_log::LogError> {
         let epoch = self.lifecycle.clean_epoch();
         // A run that never served partitions leaves the files as it found them, clean or not.
-        let is_clean = self.is_serving || self.joining.is_none() && self.replicas.were_clean();
+        let is_clean = self.is_serving || self.replicas.were_clean();
         if self.is_serving {
             self.replicas.close(&*env.disk, &env.log_dirs.online())?;
         }

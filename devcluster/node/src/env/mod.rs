@@ -156,6 +156,13 @@ impl Env {
         Some(purpose)
     }
 
+    /// Ignores the results of a log's running flushes, which say nothing about the next log of its partition.
+    pub(crate) fn forget_flushes(&mut self, partition: PartitionKey) {
+        self.flushes.retain(
+            |_, purpose| !matches!(purpose, FlushPurpose::Partition { key, .. } if *key == partition),
+        );
+    }
+
     /// Asks the driver for the next round of chores, unless one is running.
     pub(crate) fn continue_housekeeping(&mut self) {
         if self.is_housekeeping_running || self.has_stopped {

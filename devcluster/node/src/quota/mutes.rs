@@ -35,6 +35,12 @@ impl Mutes {
         None
     }
 
+    /// Mutes a connection until this time, and keeps a frame as its next one.
+    pub(crate) fn put_back(&mut self, conn: ConnId, frame: Bytes, until: Mono, out: &mut VecDeque<Output>) {
+        self.mute(conn, until, out);
+        self.conns.entry(conn).or_default().frames.push_front(frame);
+    }
+
     /// Forgets a connection, and returns the frames that waited.
     pub(crate) fn remove(&mut self, conn: ConnId) -> VecDeque<Bytes> {
         let Some(mute) = self.conns.remove(&conn) else { return VecDeque::new() };

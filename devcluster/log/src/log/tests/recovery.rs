@@ -296,7 +296,7 @@ fn finished_output_of_a_cleaner_is_swapped_in() {
 }
 
 #[test]
-fn log_that_ends_below_its_start_checkpoint_is_restarted_there() {
+fn log_that_ends_below_its_start_checkpoint_keeps_its_records() {
     let disk = MemDisk::new(0);
     let mut log = open(&disk, small());
     fill(&mut log, 25);
@@ -307,8 +307,31 @@ fn log_that_ends_below_its_start_checkpoint_is_restarted_there() {
     };
     assert_eq!(open_at(12).start_offset(), Offset(12));
     assert_eq!(open_at(12).epochs().entries()[0].start, Offset(12));
-    let restarted = open_at(40);
-    assert_eq!((restarted.start_offset(), restarted.end_offset()), (Offset(40), Offset(40)));
+    let kept = open_at(40);
+    assert_eq!((kept.start_offset(), kept.end_offset()), (Offset(0), Offset(25)));
+}
+
+#[test]
+fn log_that_has_lost_all_records_restarts_at_its_start_checkpoint() {
+    let disk = MemDisk::new(0);
+    fill(&mut open(&disk, small()), 1);
+    disk.open(&path(0, FileKind::Log), false).unwrap().set_len(0).unwrap();
+
+    let (log, _) = Log::open(OpenLog { log_start: Some(Offset(40)), ..options(&disk, small()) }).unwrap();
+    assert_eq!((log.start_offset(), log.end_offset()), (Offset(40), Offset(40)));
+}
+
+#[test]
+fn late_flush_of_a_deleted_log_writes_no_epochs_for_its_successor() {
+    let disk = MemDisk::new(0);
+    let mut deleted = open(&disk, small());
+    fill(&mut deleted, 1);
+    let flush = deleted.unflushed().unwrap().unwrap();
+    deleted.mark_deleted(kr_wire::ids::Uuid::from_u128(1)).unwrap();
+
+    fill(&mut open(&disk, small()), 1);
+    flush.files.iter().for_each(|file| file.sync().unwrap());
+    assert!(!disk.exists(&Path::new(DIR).join("leader-epoch-checkpoint")));
 }
 
 #[test]
@@ -363,7 +386,7 @@ fn epochs_of_reappeared_segments_are_read_from_their_batches() {
 }
 
 #[test]
-fn deleted_and_stray_directories_are_renamed() {
+fn directory_of_a_deleted_log_is_renamed() {
     let id = kr_wire::ids::Uuid::from_u128(0xabc);
     let disk = MemDisk::new(0);
     assert_eq!(open(&disk, small()).mark_deleted(id).unwrap(), None, "there is no directory");
@@ -372,11 +395,7 @@ fn deleted_and_stray_directories_are_renamed() {
     let path = log.mark_deleted(id).unwrap().unwrap();
     assert_eq!(path, Path::new("/data/orders-0.00000000000000000000000000000abc-delete"));
     assert!(disk.exists(&path.join("partition.metadata")) && !disk.exists(Path::new(DIR)));
-    let mut log = open(&disk, small());
-    assert_eq!(log.end_offset(), Offset(0));
-    fill(&mut log, 1);
-    let path = log.mark_stray(id).unwrap().unwrap();
-    assert!(path.to_str().unwrap().ends_with("-stray"));
+    assert_eq!(open(&disk, small()).end_offset(), Offset(0));
 }
 
 /// Each planted bug breaks recovery. This proves that the crash tests would detect it.

@@ -1,4 +1,4 @@
-//! Assigns, opens and deletes the replicas of a broker after metadata has changed.
+//! Assigns and opens the replicas of a broker after metadata has changed.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -10,26 +10,27 @@ use kr_metadata::{Delta, PartitionDelta, ResourceType, Topic};
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId};
 
 use super::ReplicaDriver;
+use super::leftovers::Leftover;
 use super::log_config::PartitionSettings;
 use super::partition::{Assignment, Partition, Turn};
-use super::preload::OpenedLog;
-use crate::log_dirs::LogLocation;
+use super::storage::LogLocation;
 use crate::network::advertised::node_endpoint;
 use crate::output::Level;
 use crate::partition_key::PartitionKey;
 
-/// Maximum number of logs opened per turn.
-const OPENED_PER_TURN: usize = 64;
-
 impl ReplicaDriver<'_> {
     /// Updates the partitions of this broker for committed metadata.
     pub(crate) fn publish_to_replicas(&mut self, delta: &Delta) {
-        for topic in &delta.deleted {
-            for partition in topic.partitions.keys() {
-                self.delete_replica(key_of(topic.id, *partition));
-            }
-        }
-        delta.partitions.iter().for_each(|change| self.partition_changed(change));
+        let node_id = self.env.config.node_id;
+        let deleted = delta.deleted.iter().flat_map(|topic| {
+            topic.partitions.keys().map(|index| (key_of(topic.id, *index), Leftover::TopicDeleted(topic.id)))
+        });
+        let elsewhere = delta.partitions.iter().filter(|change| !change.after.replicas.contains(&node_id));
+        let unassigned =
+            elsewhere.map(|change| (key_of(change.topic_id, change.partition), Leftover::Unassigned));
+        self.delete_replicas(deleted.chain(unassigned));
+
+        delta.partitions.iter().for_each(|change| self.assign_if_hosted(change));
         if !delta.configs.is_empty() {
             self.reconfigure_logs(delta);
         }
@@ -38,13 +39,12 @@ impl ReplicaDriver<'_> {
         }
     }
 
-    /// Assigns or deletes the replica of a partition.
-    pub(crate) fn partition_changed(&mut self, change: &PartitionDelta) {
-        let key = key_of(change.topic_id, change.partition);
-        if !change.after.replicas.contains(&self.env.config.node_id) {
-            return self.delete_replica(key);
+    /// Passes the state of a partition to its replica, if this broker has to host one.
+    pub(super) fn assign_if_hosted(&mut self, change: &PartitionDelta) {
+        if change.after.replicas.contains(&self.env.config.node_id) {
+            let key = key_of(change.topic_id, change.partition);
+            self.assign_replica(key, &change.topic, Arc::clone(&change.after));
         }
-        self.assign_replica(key, &change.topic, Arc::clone(&change.after));
     }
 
     fn assign_replica(&mut self, key: PartitionKey, topic: &Arc<str>, assignment: Assignment) {
@@ -79,10 +79,7 @@ impl ReplicaDriver<'_> {
     }
 
     fn open_replica(&mut self, key: PartitionKey, topic: &Arc<str>) -> bool {
-        let ahead = self.replicas.preload.take(key);
-        let Some((mut log, high_watermark)) = ahead.or_else(|| self.open_log(key, topic)) else {
-            return false;
-        };
+        let Some((mut log, high_watermark)) = self.open_log(key, topic) else { return false };
         let settings = self.partition_settings(topic);
         log.set_config(settings.log);
         let mut partition = Partition::new(
@@ -96,7 +93,7 @@ impl ReplicaDriver<'_> {
         partition.flush_interval = settings.flush_interval;
         self.replicas.index.update(key, Some(&partition));
         self.replicas.partitions.insert(key, Box::new(partition));
-        if let Some(to) = self.env.log_dirs.take_interrupted(key) {
+        if let Some(to) = self.replicas.found.interrupted_moves.remove(&key) {
             self.move_log(key, &to);
         }
         true
@@ -104,23 +101,16 @@ impl ReplicaDriver<'_> {
 
     /// Opens the log of a partition with the data from the checkpoints, and returns it with its high watermark. If that
     /// fails, its log directory goes offline, or the node stops.
-    fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<OpenedLog> {
-        let name = (topic.to_owned(), key.partition);
+    fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<(Log, Offset)> {
         let config = LogConfig::clone(&self.partition_settings(topic).log);
-        let LogLocation { dir, is_new, is_stray } = self.locate_log(key, topic)?;
+        let LogLocation { dir, saved } = self.locate_log(key, topic)?;
+        let is_new = saved.is_none();
+        let saved = saved.unwrap_or_default();
+        let high_watermark = saved.high_watermark.unwrap_or(Offset::ZERO);
 
-        // The checkpoints identify logs by topic name and describe the logs at startup. They must not be used for a
-        // later log of a new topic with the same name.
-        let found = &mut self.replicas.found;
-        let unless_stray = |offset: Option<Offset>| if is_stray { None } else { offset };
-        let recovery_point = unless_stray(found.recovery_points.remove(&name));
-        let high_watermark = unless_stray(found.high_watermarks.remove(&name)).unwrap_or(Offset::ZERO);
-        let log_start = unless_stray(found.log_starts.remove(&name));
-        let cleaned_to = unless_stray(found.cleaned.remove(&name));
-        let clean = found.clean.is_some();
-
-        let open = self.open_at(key, dir, config, recovery_point.unwrap_or(Offset::ZERO));
-        let open = OpenLog { clean, log_start, high_watermark, ..open };
+        let open = self.open_at(key, dir, config, saved.recovery_point.unwrap_or(Offset::ZERO));
+        let open =
+            OpenLog { clean: self.replicas.were_clean(), log_start: saved.log_start, high_watermark, ..open };
         #[cfg(feature = "mutants")]
         kr_log::mutants::plant(self.env.config.mutants.log);
         let opened =
@@ -128,7 +118,12 @@ impl ReplicaDriver<'_> {
 
         match opened {
             Ok((mut log, recovered)) => {
-                if let Some(offset) = cleaned_to {
+                self.replicas.found.has_checkpoint_beyond_log |= saved.highest() > Some(log.end_offset());
+                #[cfg(feature = "mutants")]
+                if self.env.config.mutants.keeps_deleted_checkpoints {
+                    let _ = log.advance_start(saved.log_start.unwrap_or(Offset::ZERO));
+                }
+                if let Some(offset) = saved.cleaned_to {
                     log.set_cleaned_to(offset);
                 }
                 if recovered.truncated_bytes > 0 {
@@ -170,21 +165,6 @@ impl ReplicaDriver<'_> {
             log_start: None,
             high_watermark: Offset::ZERO,
             now: self.env.now,
-        }
-    }
-
-    /// Stops a replica that is no longer assigned to this broker. Its files are deleted later.
-    fn delete_replica(&mut self, key: PartitionKey) {
-        self.cancel_move(key);
-        let id = self.env.random_uuid();
-        let Some(partition) = self.replicas.partitions.remove(&key) else { return };
-        self.replicas.fetchers.remove(key);
-        self.replicas.touched.insert(key);
-        let label = format!("{}-{}", partition.topic, key.partition);
-        match partition.log.mark_deleted(id) {
-            Ok(Some(dir)) => self.schedule_dir_deletion(dir),
-            Ok(None) => {}
-            Err(error) => self.storage_failed(&error, &format!("delete the log of {label}")),
         }
     }
 
@@ -235,20 +215,6 @@ impl ReplicaDriver<'_> {
         let configs = self.quorum.image().configs();
         let scope = Scope { configs, node: self.env.config.node_id, static_config: &self.env.properties };
         self.replicas.last_settings.of(topic, &scope)
-    }
-
-    /// Schedules the logs that must be opened before the broker takes part.
-    pub(crate) fn expect_logs(&mut self, delta: &Delta) {
-        self.replicas.preload.expect(delta, self.env.config.node_id, &self.env.log_dirs, self.env.now.mono);
-    }
-
-    /// Opens the next group of logs before the broker takes part.
-    pub(crate) fn open_logs_ahead(&mut self) {
-        for _ in 0..OPENED_PER_TURN {
-            let Some((key, topic)) = self.replicas.preload.next(self.env.now.mono) else { return };
-            let Some(opened) = self.open_log(key, &topic) else { return };
-            self.replicas.preload.add(key, opened);
-        }
     }
 }
 

@@ -5,7 +5,7 @@
 //!
 //! [`Event::Cleaned`]: crate::Event::Cleaned
 
-use kr_log::{CleanerLimits, Cleaning, CleaningStep, Dirt, Log, LogError, layout};
+use kr_log::{CleanerLimits, Cleaning, CleaningStep, Dirt, LogError, layout};
 use rand_chacha::rand_core::Rng;
 
 use super::{ReplicaDriver, RunningCleaning};
@@ -178,13 +178,7 @@ impl ReplicaDriver<'_> {
         }
     }
 
-    /// Writes the cleaner checkpoint if it has changed.
-    fn checkpoint_cleaned(&mut self) {
-        let cleaned = self.replicas.cleaned_offsets(Log::durably_cleaned_to);
-        if cleaned == self.replicas.cleaner.saved {
-            return;
-        }
-        self.replicas.cleaner.saved = cleaned;
+    pub(super) fn checkpoint_cleaned(&mut self) {
         self.write_checkpoints(layout::CLEANER_CHECKPOINT, |partition| partition.log.durably_cleaned_to());
     }
 }

@@ -19,9 +19,9 @@ use kr_wire::message::StrBytes;
 use kr_wire::time::{Mono, Now};
 use kr_wire::topic_ref::TopicRef;
 
-use super::ReplicaDriver;
 use super::partition::Partition;
 use super::sessions::FetchPosition;
+use super::{DIRECTORY_RETRY, ReplicaDriver};
 use crate::config::Settings;
 use crate::network::advertised::node_endpoint;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
@@ -54,8 +54,8 @@ struct Fetcher {
     /// Number of the latest request, which identifies responses to earlier, abandoned requests.
     generation: u64,
     in_flight: bool,
-    /// True if a partition was added after the latest request, which may wait at the leader without it.
-    has_new_partition: bool,
+    /// True if the latest request, which may wait at the leader, lacks a new partition or log start offset.
+    is_request_outdated: bool,
     /// Number of responses with errors of partitions since a partition was added.
     refusals: u32,
     retry_at: Option<Mono>,
@@ -82,7 +82,7 @@ impl Fetchers {
         let fetcher = self.by_leader.entry(leader).or_default();
         fetcher.partitions.insert(key, State::Fetching);
         fetcher.changed.insert(key);
-        (fetcher.has_new_partition, fetcher.refusals) = (true, 0);
+        (fetcher.is_request_outdated, fetcher.refusals) = (true, 0);
     }
 
     /// Checks a partition again before the next request, because its log or its leader epoch may have changed.
@@ -91,6 +91,14 @@ impl Fetchers {
             && fetcher.partitions.contains_key(&key)
         {
             fetcher.changed.insert(key);
+        }
+    }
+
+    /// Sends the position of a partition without waiting for new records, because the leader may be waiting for it.
+    pub(super) fn fetch_soon(&mut self, key: PartitionKey, leader: NodeId) {
+        self.check(key, leader);
+        if let Some(fetcher) = self.by_leader.get_mut(&leader) {
+            fetcher.is_request_outdated = true;
         }
     }
 
@@ -273,7 +281,7 @@ fn position(partition: &Partition, max_bytes: i32) -> FetchPosition {
         current_leader_epoch: Some(partition.assignment.leader_epoch),
         fetch_offset: partition.log.end_offset(),
         last_fetched_epoch: partition.log.epochs().latest(),
-        log_start_offset: Some(partition.log.start_offset()),
+        log_start_offset: Some(partition.durable_start()),
         max_bytes,
     }
 }
@@ -309,11 +317,11 @@ impl ReplicaDriver<'_> {
         sent
     }
 
-    /// Asks leaders to answer the fetches that wait without a new partition (profile `fast`). Otherwise, the first write
+    /// Asks leaders to answer the waiting fetches that are outdated (profile `fast`). Otherwise, the first write
     /// to a new topic or after a failover would take up to `replica.fetch.wait.max.ms`, as in Kafka.
     fn interrupt_fetches(&mut self) {
         for (leader, fetcher) in &mut self.replicas.fetchers.by_leader {
-            if std::mem::take(&mut fetcher.has_new_partition)
+            if std::mem::take(&mut fetcher.is_request_outdated)
                 && fetcher.in_flight
                 && self.env.settings.hints
                 && let Some(endpoint) = self.quorum.image().broker(*leader).and_then(node_endpoint)
@@ -475,6 +483,7 @@ impl ReplicaDriver<'_> {
     /// fenced if its leader epoch is outdated.
     fn copy_partition(&mut self, leader: NodeId, key: PartitionKey, answer: FetchPartitionResponse) {
         let replicas = &mut *self.replicas;
+        let awaits_directory = replicas.awaits_directory(key);
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
         let Some(asked) = fetcher.in_session.get(&key).copied() else { return };
         if !fetcher.partitions.contains_key(&key) {
@@ -489,6 +498,12 @@ impl ReplicaDriver<'_> {
             // The partition has changed since the request, so the next one asks for it again.
             fetcher.changed.insert(key);
             return;
+        }
+
+        let is_write = answer.error == ErrorCode::OFFSET_OUT_OF_RANGE
+            || answer.records.as_ref().is_some_and(|records| !records.is_empty());
+        if is_write && awaits_directory {
+            return fetcher.pause(key, self.env.now.mono + DIRECTORY_RETRY);
         }
 
         let is_copied = answer.error == ErrorCode::NONE && self.copy_records(key, &answer);

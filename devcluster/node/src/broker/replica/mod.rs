@@ -5,22 +5,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use kr_log::checkpoint::{self, Offsets};
-use kr_log::clean_shutdown::CleanShutdown;
-use kr_log::{CleaningId, Disk, Log, LogError, TailCache, layout};
+use kr_log::{ChoreMark, CleaningId, Disk, Log, LogError, TailCache, layout};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::time::{Mono, Now};
 
+use self::checkpoints::Checkpoints;
 use self::delete_waits::DeleteRecordsWaits;
 use self::fetch_waits::FetchWaits;
 use self::fetcher::Fetchers;
+use self::found::Found;
 use self::index::PartitionIndex;
 use self::log_config::LastSettings;
+use self::log_starts::UnsavedStarts;
 use self::partition::Partition;
 use self::placements::Placements;
-use self::preload::Preload;
 use self::sessions::FetchSessions;
 use self::throttles::ReplicationThrottle;
 use self::waits::{AppendWaits, Owner};
@@ -32,6 +34,7 @@ use crate::quorum::Quorum;
 use crate::view::ClusterView;
 
 mod assignment;
+mod checkpoints;
 mod cleaner;
 mod delayed_deletions;
 pub(crate) mod delete_waits;
@@ -40,17 +43,21 @@ pub(crate) mod fetch_waits;
 pub(crate) mod fetcher;
 mod flushes;
 mod followers;
+pub(crate) mod found;
 mod index;
 mod isr;
+pub(crate) mod joining;
+mod leftovers;
 pub(crate) mod log_config;
+mod log_starts;
 pub(crate) mod lookup;
 mod moves;
 pub(crate) mod nearest;
 mod own_appends;
 pub(crate) mod partition;
 mod placements;
-pub(crate) mod preload;
 pub(crate) mod produce;
+mod removal;
 pub(crate) mod sessions;
 mod storage;
 mod throttles;
@@ -62,14 +69,8 @@ pub(crate) mod waits;
 const TAIL_BYTES: usize = 32 << 20;
 const TAIL_BYTES_PER_LOG: usize = 4 << 20;
 
-/// Broker state found in the log directories at startup.
-pub(crate) struct Found {
-    pub(crate) clean: Option<CleanShutdown>,
-    pub(crate) recovery_points: Offsets,
-    pub(crate) log_starts: Offsets,
-    pub(crate) high_watermarks: Offsets,
-    pub(crate) cleaned: Offsets,
-}
+/// Pause of a write whose partition awaits its directory, see [`removal`].
+pub(crate) const DIRECTORY_RETRY: Duration = Duration::from_millis(5);
 
 /// Partitions of a broker.
 pub(crate) struct Replicas {
@@ -95,7 +96,10 @@ pub(crate) struct Replicas {
     /// True if a log directory has failed, and no heartbeat was scheduled for it yet.
     has_directory_failure: bool,
     found: Found,
-    pub(crate) preload: Preload,
+    checkpoints: Checkpoints,
+    unsaved_starts: UnsavedStarts,
+    /// Topics of removed logs, until their directories are renamed. In lower case, because a disk may ignore case.
+    occupied_names: BTreeMap<String, ChoreMark>,
     tail: TailCache,
     pub(crate) cleaner: Cleaner,
     delayed_deletions: DelayedDeletions,
@@ -123,9 +127,9 @@ impl ReplicaDriver<'_> {
 }
 
 impl Replicas {
-    pub(crate) fn new(found: Found, settings: &Settings, seed: u64, now: Now) -> Self {
+    pub(crate) fn new(mut found: Found, settings: &Settings, seed: u64, now: Now) -> Self {
         Self {
-            cleaner: Cleaner::new(found.cleaned.clone(), now),
+            cleaner: Cleaner::new(now),
             partitions: BTreeMap::new(),
             appends: AppendWaits::default(),
             produces: BTreeMap::new(),
@@ -143,8 +147,10 @@ impl Replicas {
             touched: BTreeSet::new(),
             storage_errors: Vec::new(),
             has_directory_failure: false,
+            checkpoints: std::mem::take(&mut found.checkpoints),
             found,
-            preload: Preload::default(),
+            unsaved_starts: UnsavedStarts::default(),
+            occupied_names: BTreeMap::new(),
             tail: TailCache::new(TAIL_BYTES, TAIL_BYTES_PER_LOG),
             delayed_deletions: DelayedDeletions::default(),
             next_shrink: now.mono + settings.replica_lag_max / 2,
@@ -184,6 +190,7 @@ impl Replicas {
         let partition = self.partitions.get(&key).map(Box::as_ref);
         let decided = self.appends.decided(key, partition);
         self.index.update(key, partition);
+        self.unsaved_starts.update(key, partition);
         if let Some(leader) = partition.and_then(|partition| partition.assignment.leader) {
             self.fetchers.check(key, leader);
         }
@@ -255,17 +262,9 @@ impl Replicas {
 
     /// Returns an offset of each partition in a log directory, for a checkpoint.
     fn offsets_in(&self, dir: &Path, offset: impl Fn(&Partition) -> Option<Offset>) -> Offsets {
-        let name = |p: &Partition| (p.topic.to_string(), p.key.partition);
         let known = self.written().filter_map(|p| Some((p, offset(p)?)));
         let in_dir = known.filter(|(p, _)| p.log.dir().parent() == Some(dir));
-        in_dir.map(|(p, offset)| (name(p), offset)).collect()
-    }
-
-    /// Returns the offsets up to which logs were cleaned.
-    fn cleaned_offsets(&self, cleaned: impl Fn(&Log) -> Option<Offset>) -> Offsets {
-        let name = |p: &Partition| (p.topic.to_string(), p.key.partition);
-        let known = self.written().filter_map(|p| Some((p, cleaned(&p.log)?)));
-        known.map(|(p, offset)| (name(p), offset)).collect()
+        in_dir.map(|(p, offset)| (p.log_name(), offset)).collect()
     }
 
     /// Gives the followers of all partitions the whole `replica.lag.time.max.ms`, because they could not fetch before.
@@ -357,8 +356,6 @@ pub(crate) struct Cleaner {
     next_token: u64,
     /// Logs that cannot be cleaned because they contain unreadable data.
     uncleanable: BTreeSet<PartitionKey>,
-    /// Offsets in the current cleaner checkpoint.
-    saved: Offsets,
 }
 
 /// Cleaning that the driver is running.
@@ -370,9 +367,8 @@ struct RunningCleaning {
 }
 
 impl Cleaner {
-    /// Creates the cleaner with the offsets from its checkpoint.
-    pub(crate) fn new(saved: Offsets, now: Now) -> Self {
-        Self { next_check: Some(now.mono), saved, ..Self::default() }
+    pub(crate) fn new(now: Now) -> Self {
+        Self { next_check: Some(now.mono), ..Self::default() }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {

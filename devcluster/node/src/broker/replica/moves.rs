@@ -10,6 +10,7 @@ use kr_log::layout::{self, DirState};
 use kr_log::{AppendError, Log, LogError, OpenLog, ReadError};
 use kr_wire::ids::Offset;
 
+use super::found::deletion_id;
 use super::{LogCopy, ReplicaDriver};
 use crate::partition_key::PartitionKey;
 
@@ -180,13 +181,16 @@ impl ReplicaDriver<'_> {
 
     /// Gives a partition a log that is completely on disk, and schedules the deletion of the original.
     fn replace_log(&mut self, key: PartitionKey, log: Log) -> Result<(), LogError> {
-        let deletion_id = self.env.random_uuid();
         let Some(partition) = self.replicas.touch(key) else { return Ok(()) };
         partition.segments_flushed = log.segment_count();
         partition.flushed_at = self.env.now.mono;
         let original = std::mem::replace(&mut partition.log, log);
+        self.env.forget_flushes(key);
 
-        if let Some(dir) = original.mark_deleted(deletion_id)? {
+        // The entries of the log move to the checkpoints of its new log directory.
+        self.checkpoint_all();
+        self.await_checkpoints();
+        if let Some(dir) = original.mark_deleted(deletion_id(self.env.random_uuid()))? {
             // After a crash, the original must not be taken for the log that has the next records.
             let parent = dir.parent().unwrap_or(&dir);
             let synced = self.env.disk.sync_dir(parent);

@@ -11,6 +11,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 use kr_wire::time::{Mono, Now};
 
+use super::checkpoints::LogName;
 use super::followers::Followers;
 use super::verified::{FirstWrite, VerifiedProducers};
 use crate::partition_key::PartitionKey;
@@ -36,6 +37,8 @@ pub(crate) struct Partition {
     pub(crate) role: Role,
     /// Producers that may start a transaction in this partition.
     pub(crate) verified: VerifiedProducers,
+    /// Log start offset that the files would give after a crash.
+    pub(super) saved_start: Offset,
     node_id: NodeId,
     high_watermark: Offset,
 }
@@ -104,6 +107,7 @@ impl Partition {
         Self {
             topic,
             key,
+            saved_start: log.start_offset(),
             log,
             assignment,
             min_isr,
@@ -115,6 +119,15 @@ impl Partition {
             node_id,
             high_watermark,
         }
+    }
+
+    pub(super) fn log_name(&self) -> LogName {
+        (self.topic.to_string(), self.key.partition)
+    }
+
+    /// Returns the offset below which records are deleted, and stay deleted after a crash.
+    pub(super) fn durable_start(&self) -> Offset {
+        self.saved_start.min(self.log.start_offset())
     }
 
     pub(crate) fn high_watermark(&self) -> Offset {
@@ -445,7 +458,7 @@ impl Partition {
 
     /// Returns the lowest log start offset of all live replicas. DeleteRecords waits for it.
     pub(crate) fn low_watermark(&self, alive: impl Fn(NodeId) -> bool) -> Offset {
-        let own = self.log.start_offset();
+        let own = self.durable_start();
         let Some(leader) = self.leader() else { return own };
         leader
             .followers

@@ -3,79 +3,49 @@
 use std::path::{Path, PathBuf};
 
 use kr_kafka::features::gate;
-use kr_log::{LogError, checkpoint, layout, partition_metadata};
+use kr_log::{LogError, layout};
 use kr_wire::ids::{BrokerEpoch, DirectoryId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
 
 use super::ReplicaDriver;
+use super::checkpoints::SavedOffsets;
 use super::partition::Partition;
-use crate::log_dirs::LogLocation;
 use crate::network::links::CallTag;
 use crate::output::Level;
 use crate::partition_key::PartitionKey;
 
+/// Location of a partition's log.
+pub(super) struct LogLocation {
+    pub(super) dir: PathBuf,
+    /// Entries in the checkpoints. `None` if the log is new, and its directory does not exist yet.
+    pub(super) saved: Option<SavedOffsets>,
+}
+
 impl ReplicaDriver<'_> {
-    /// Returns the location of a partition's log, or selects a directory for a new one. Returns `None` if the log is in
-    /// a failed directory.
+    /// Returns the location of a partition's log, or selects a directory for a new one. Returns `None` if the log may be
+    /// in a failed directory.
     pub(super) fn locate_log(&mut self, key: PartitionKey, topic: &str) -> Option<LogLocation> {
-        loop {
-            let error = match self.find_log(key, topic) {
-                Ok(position) => return position,
-                Err(error) => error,
-            };
-            let online = self.env.log_dirs.online().len();
-            self.storage_failed(&error, &format!("find the log of {topic}-{}", key.partition));
-            // If no directory was marked as failed, the node is stopping.
-            if self.env.log_dirs.online().len() == online {
-                return None;
+        // The leftovers are gone, so a found log with this name has this topic id.
+        let name = (topic.to_owned(), key.partition);
+        let location = match self.replicas.found.logs.remove(&name).and_then(|mut logs| logs.pop()) {
+            Some(log) => {
+                LogLocation { saved: Some(self.replicas.checkpoints.entries(&log.dir, &name)), dir: log.dir }
             }
-        }
-    }
-
-    /// Finds the directory of a partition's log, or chooses one for a new log. Other logs with the same name are set
-    /// aside. Returns `None` if the log may be in a failed directory.
-    fn find_log(&mut self, key: PartitionKey, topic: &str) -> Result<Option<LogLocation>, LogError> {
-        let name = layout::partition_dir(topic, key.partition);
-        let candidates = self.env.log_dirs.candidates(&name);
-        let is_new = candidates.is_empty();
-
-        let mut found = None;
-        let mut is_stray = false;
-        for dir in candidates {
-            match partition_metadata::read(&*self.env.disk, &dir)? {
-                // A directory without a topic id is not taken as the log.
-                None => {}
-                Some(id) if id == key.topic && found.is_none() => found = Some(dir),
-                // The log belongs to a deleted topic of the same name. Or the node crashed after it had moved the log
-                // and before it deleted the original.
-                Some(id) => {
-                    is_stray |= id != key.topic;
-                    self.set_aside(&dir)?;
-                }
+            None => {
+                let log_dir = self.env.log_dirs.choose(topic, key.partition, self.assigned_directory(key))?;
+                LogLocation { dir: log_dir.join(layout::partition_dir(topic, key.partition)), saved: None }
             }
-        }
+        };
 
-        if found.is_none() {
-            let partition =
-                self.quorum.image().topic(key.topic).and_then(|t| t.partitions.get(&key.partition));
-            let assigned = partition.and_then(|partition| partition.directory(self.env.config.node_id));
-            found = self.env.log_dirs.choose(topic, key.partition, assigned).map(|dir| dir.join(&name));
-        }
-        let Some(dir) = found else { return Ok(None) };
         // The log is counted, because new logs go to the directory with the fewest logs.
-        self.env.log_dirs.count(&dir);
-        Ok(Some(LogLocation { dir, is_new, is_stray }))
+        self.env.log_dirs.count(&location.dir);
+        Some(location)
     }
 
-    fn set_aside(&mut self, dir: &Path) -> Result<(), LogError> {
-        let suffix = self.env.random_uuid().simple().to_string();
-        let mut aside = dir.as_os_str().to_owned();
-        aside.push(format!(".{suffix}-delete"));
-        let aside = PathBuf::from(aside);
-        let renamed = self.env.disk.rename(dir, &aside);
-        renamed.map_err(|source| LogError::Io { action: "rename", path: dir.to_owned(), source })?;
-        self.schedule_dir_deletion(aside);
-        Ok(())
+    /// Returns the directory in which the controller expects a replica.
+    fn assigned_directory(&self, key: PartitionKey) -> Option<DirectoryId> {
+        let topic = self.quorum.image().topic(key.topic)?;
+        topic.partitions.get(&key.partition)?.directory(self.env.config.node_id)
     }
 
     /// Handles the disk errors that occurred while the replicas were written to.
@@ -111,13 +81,26 @@ impl ReplicaDriver<'_> {
             replicas.touched.insert(key);
         }
         replicas.moves.give_up(dir);
+        replicas.found.forget_dir(dir);
     }
 
     /// Writes a checkpoint of all partitions, each into its directory.
-    pub(super) fn write_checkpoints(&mut self, file: &str, offset: impl Fn(&Partition) -> Option<Offset>) {
+    pub(super) fn write_checkpoints(
+        &mut self,
+        file: &'static str,
+        offset: impl Fn(&Partition) -> Option<Offset>,
+    ) {
         for dir in self.env.log_dirs.online() {
             let offsets = self.replicas.offsets_in(&dir, &offset);
-            if let Err(error) = checkpoint::write_offsets(&*self.env.disk, &dir.join(file), &offsets) {
+            self.replicas.checkpoints.replace(&dir, file, offsets);
+        }
+        self.save_checkpoints();
+    }
+
+    /// Writes the checkpoint files whose entries have changed.
+    pub(super) fn save_checkpoints(&mut self) {
+        for dir in self.env.log_dirs.online() {
+            if let Err(error) = self.replicas.checkpoints.save(&*self.env.disk, &dir) {
                 self.storage_failed(&error, "write a checkpoint");
             }
         }
@@ -133,10 +116,7 @@ impl ReplicaDriver<'_> {
     /// Returns true if the controller expects a replica in a directory that the broker no longer has. The replica is
     /// offline until the broker reports its new one.
     fn is_assigned_to_replaced_disk(&self, key: PartitionKey) -> bool {
-        let partition =
-            self.quorum.image().topic(key.topic).and_then(|topic| topic.partitions.get(&key.partition));
-        let known = partition.and_then(|partition| partition.directory(self.env.config.node_id));
-        known.is_some_and(|known| known == DirectoryId::LOST || !known.is_reserved())
+        self.assigned_directory(key).is_some_and(|known| known == DirectoryId::LOST || !known.is_reserved())
             && self.unknown_placement(key).is_some()
     }
 

@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
-use kr_log::{LogError, layout};
+use kr_log::{DeletedSegment, DeletionReason, LogError, layout};
 use kr_wire::ids::{BrokerEpoch, Offset};
 use kr_wire::time::{Mono, Now};
 
+use super::partition::Partition;
 use super::{ReplicaDriver, Replicas, inner_start};
+use crate::output::Level;
 
 /// Interval at which cached batches expire. They stay for one or two intervals; later reads use the files.
 const TAIL_EXPIRATION_INTERVAL: Duration = Duration::from_secs(1);
@@ -73,12 +75,19 @@ impl ReplicaDriver<'_> {
         has_fetched
     }
 
-    pub(crate) fn checkpoint_high_watermarks(&mut self) {
+    /// Writes all checkpoints that have changed.
+    pub(crate) fn checkpoint_all(&mut self) {
+        self.checkpoint_high_watermarks();
+        self.checkpoint_recovery_points();
+        self.checkpoint_cleaned();
+    }
+
+    fn checkpoint_high_watermarks(&mut self) {
         self.write_checkpoints(layout::HIGH_WATERMARK_CHECKPOINT, |p| after_zero(p.high_watermark()));
     }
 
     /// Writes the current recovery points and log start offsets.
-    pub(crate) fn checkpoint_recovery_points(&mut self) {
+    fn checkpoint_recovery_points(&mut self) {
         self.write_checkpoints(layout::RECOVERY_POINT_CHECKPOINT, |p| after_zero(p.log.recovery_point()));
         self.checkpoint_log_starts();
     }
@@ -87,6 +96,11 @@ impl ReplicaDriver<'_> {
     /// records that are appended below the old one.
     pub(super) fn checkpoint_truncation(&mut self) {
         self.checkpoint_recovery_points();
+        self.await_checkpoints();
+    }
+
+    /// Blocks until the checkpoints are on disk.
+    pub(super) fn await_checkpoints(&mut self) {
         for dir in self.env.log_dirs.online() {
             if let Err(source) = self.env.disk.sync_dir(&dir) {
                 self.storage_failed(
@@ -97,7 +111,7 @@ impl ReplicaDriver<'_> {
         }
     }
 
-    fn checkpoint_log_starts(&mut self) {
+    pub(super) fn checkpoint_log_starts(&mut self) {
         self.write_checkpoints(layout::LOG_START_CHECKPOINT, inner_start);
     }
 
@@ -110,6 +124,7 @@ impl ReplicaDriver<'_> {
             let Some(partition) = partitions.get_mut(key) else { continue };
             match partition.log.retain(partition.high_watermark(), now) {
                 Ok(deleted) if !deleted.is_empty() => {
+                    self.env.log(Level::Info, describe_retention(partition, &deleted));
                     partition.lift_high_watermark_to_start();
                     touched.insert(*key);
                     shortened.push(*key);
@@ -126,6 +141,34 @@ impl ReplicaDriver<'_> {
             self.storage_failed(&error, "delete old segments");
         }
     }
+}
+
+/// Returns the log line for the segments that retention has deleted. There is at least one.
+fn describe_retention(partition: &Partition, deleted: &[DeletedSegment]) -> String {
+    let config = partition.log.config();
+    let mut reasons: Vec<String> = deleted
+        .iter()
+        .map(|segment| match segment.reason {
+            DeletionReason::BelowStart => "they are below the log start offset".to_owned(),
+            DeletionReason::Size => {
+                format!("the log exceeds retention.bytes={}", config.retention_bytes.unwrap_or_default())
+            }
+            DeletionReason::Age => format!(
+                "their timestamps are older than retention.ms={}",
+                config.retention_age.unwrap_or_default().as_millis()
+            ),
+        })
+        .collect();
+    reasons.dedup();
+
+    let first = deleted[0].base_offset;
+    let last = partition.log.first_segment_base() - 1;
+    let label = layout::partition_dir(&partition.topic, partition.key.partition);
+    let bytes: u64 = deleted.iter().map(|segment| segment.bytes).sum();
+    format!(
+        "retention deleted offsets {first} to {last} of {label} ({bytes} bytes): {}",
+        reasons.join(", or ")
+    )
 }
 
 /// Returns an offset unless it is 0, which is the default for partitions that are not in a checkpoint. Thousands of empty

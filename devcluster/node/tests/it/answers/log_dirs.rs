@@ -110,7 +110,7 @@ fn directory_that_is_missing_at_startup_is_named_in_the_log() {
     let mut solo = started();
     solo.lose_dir(SECOND);
     solo.restart();
-    let expected = "cannot read meta.properties; log directory /data/2 is offline";
+    let expected = "cannot read meta.properties or the logs; log directory /data/2 is offline";
     assert!(solo.lines.iter().any(|line| line.contains(expected)), "{:?}", solo.lines);
 }
 

@@ -18,6 +18,7 @@ mod offsets;
 mod producers;
 mod queries;
 mod quotas;
+pub mod recreated_topics;
 mod refusals;
 mod sessions;
 mod share_fetch;

@@ -319,6 +319,11 @@ impl Solo {
         entries.into_iter().map(|entry| entry.name).collect()
     }
 
+    /// Returns the disk, without the pending chores.
+    pub fn disk(&self) -> &MemDisk {
+        &self.disk
+    }
+
     /// Removes a directory, as if its file system had failed.
     pub fn lose_dir(&mut self, path: &str) {
         self.disk.remove_dir_all(Path::new(path)).expect("it was there");

@@ -179,6 +179,11 @@ impl Bench {
         kr_node::format(&machine.config, &machine.disk, DirectoryId(directory)).expect("formats");
     }
 
+    /// Returns the disk of a node.
+    pub fn disk(&self, id: i32) -> &MemDisk {
+        &self.machines[&id].disk
+    }
+
     /// Deletes a log directory of a running node.
     pub fn lose_dir(&mut self, id: i32, path: &str) {
         self.machine(id).disk.remove_dir_all(Path::new(path)).expect("it was there");

@@ -6,6 +6,7 @@ mod bench;
 mod following;
 mod forwarding;
 mod in_sync;
+mod leftovers;
 mod nearest;
 mod patience;
 mod recovery;

@@ -1,0 +1,68 @@
+//! Writes the checkpoint of the log start offsets as soon as one has changed.
+//!
+//! The low watermark counts only saved offsets, so records do not return after DeleteRecords has succeeded. (Kafka
+//! writes this checkpoint once a minute.)
+
+use std::collections::BTreeMap;
+
+use kr_log::ChoreMark;
+use kr_wire::ids::Offset;
+
+use super::ReplicaDriver;
+use super::partition::Partition;
+use crate::partition_key::PartitionKey;
+
+/// Log start offsets that are not on disk yet.
+#[derive(Debug, Default)]
+pub(super) struct UnsavedStarts {
+    waiting: BTreeMap<PartitionKey, Offset>,
+    /// Offsets in the checkpoint that is being written.
+    writing: BTreeMap<PartitionKey, Offset>,
+    /// End of the chores that write it.
+    written_at: Option<ChoreMark>,
+}
+
+impl UnsavedStarts {
+    /// Notes the log start offset of a partition after a change. `None` means that it was deleted.
+    pub(super) fn update(&mut self, key: PartitionKey, partition: Option<&Partition>) {
+        let Some(partition) = partition else {
+            self.waiting.remove(&key);
+            self.writing.remove(&key);
+            return;
+        };
+        if partition.saved_start != partition.log.start_offset() {
+            self.waiting.insert(key, partition.log.start_offset());
+        }
+    }
+}
+
+impl ReplicaDriver<'_> {
+    /// Completes the checkpoint that is being written, or starts the next one. Returns `true` if it did either.
+    pub(crate) fn save_log_starts(&mut self) -> bool {
+        let starts = &mut self.replicas.unsaved_starts;
+        match starts.written_at {
+            Some(mark) if self.env.housekeeping.has_reached(mark) => {
+                starts.written_at = None;
+                for (key, start) in std::mem::take(&mut starts.writing) {
+                    self.log_start_saved(key, start);
+                }
+                true
+            }
+            None if !starts.waiting.is_empty() => {
+                starts.writing = std::mem::take(&mut starts.waiting);
+                self.checkpoint_log_starts();
+                self.replicas.unsaved_starts.written_at = Some(self.env.housekeeping.mark());
+                true
+            }
+            Some(_) | None => false,
+        }
+    }
+
+    fn log_start_saved(&mut self, key: PartitionKey, start: Offset) {
+        let Some(partition) = self.replicas.touch(key) else { return };
+        partition.saved_start = start;
+        if let Some(leader) = partition.assignment.leader {
+            self.replicas.fetchers.fetch_soon(key, leader);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Tests of deletions that a follower misses or must remember.
+
+use std::path::Path;
+use std::time::Duration;
+
+use kr_log::Disk;
+use kr_node::Event;
+use kr_wire::error_code::ErrorCode;
+
+use super::bench::Bench;
+use super::in_sync::{TOPIC, partition, produce};
+use crate::answers::recreated_topics::{delete_request, trim_request};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Creates the topic with some records, and returns its leader.
+fn fill(bench: &mut Bench, records: usize) -> i32 {
+    bench.create_topic(1, TOPIC);
+    let leader = partition(bench, 1).leader_id.0;
+    (0..records).for_each(|_| assert_eq!(produce(bench, leader, -1), ErrorCode::NONE));
+    leader
+}
+
+/// Kills and starts all nodes. Returns the start and end offset of each replica.
+fn offsets_after_crash(bench: &mut Bench) -> Vec<(i64, i64)> {
+    (1..=3).for_each(|id| bench.kill(id));
+    bench.run_for(SECOND);
+    (1..=3).for_each(|id| bench.start_node(id));
+    bench.run_until("all brokers are unfenced", |bench| (1..=3).all(|id| bench.is_unfenced(id)));
+
+    let mut offsets = Vec::new();
+    for id in 1..=3 {
+        let node = bench.node(id).inspect();
+        offsets.extend(
+            node.replicas().map(|replica| (replica.log().start_offset().0, replica.log().end_offset().0)),
+        );
+    }
+    offsets
+}
+
+#[test]
+fn acknowledged_trim_survives_a_crash_on_every_replica() {
+    let mut bench = Bench::start();
+    let leader = fill(&mut bench, 5);
+    bench.ask(leader, 2, &trim_request(TOPIC, 4));
+
+    assert_eq!(offsets_after_crash(&mut bench), [(4, 5); 3]);
+}
+
+#[test]
+fn node_that_missed_a_deletion_drops_the_log_and_its_checkpoints() {
+    let mut bench = Bench::start();
+    let leader = fill(&mut bench, 5);
+    bench.ask(leader, 2, &trim_request(TOPIC, 4));
+    bench.pass(3, Event::Checkpoint);
+    bench.run_for(SECOND);
+
+    bench.kill(3);
+    bench.run_for(SECOND);
+    bench.ask(1, 5, &delete_request(TOPIC));
+    bench.start_node(3);
+    bench.run_until("the broker is unfenced", |bench| bench.is_unfenced(3));
+    bench.run_for(SECOND);
+    assert!(!bench.disk(3).exists(Path::new("/data/orders-0")));
+
+    fill(&mut bench, 7);
+    assert_eq!(offsets_after_crash(&mut bench), [(0, 7); 3]);
+}
