@@ -35,6 +35,26 @@ fn global_options_select_a_local_cluster_or_are_refused() {
 }
 
 #[test]
+fn deletion_needs_a_name_if_the_current_and_the_default_cluster_differ() {
+    let user = User::new();
+    up(&user, "shop");
+    up(&user, "dev");
+
+    for line in
+        ["down --delete --yes", "snapshot restore saved --yes", "node remove 1", "node replace-disk 1 --yes"]
+    {
+        let (code, message) = user.fails(&super::words(&format!("dev {line}")));
+        assert!(code == 2 && message.contains("--name dev or --name shop"), "{line}: {message}");
+    }
+    assert_eq!(user.item(&["dev", "down"])["name"], "shop");
+
+    let (_, message) = user.fails(&["context", "remove", "dev"]);
+    assert!(message.contains("`kr dev down --delete -c dev`"), "{message}");
+    assert_eq!(user.item(&super::words("dev down --delete --yes -c dev"))["name"], "dev");
+    assert_eq!(user.item(&super::words("dev down --delete --yes"))["name"], "shop");
+}
+
+#[test]
 fn global_option_without_an_effect_gets_a_warning() {
     let user = User::new();
     up(&user, "dev");

@@ -48,7 +48,7 @@ fn check_removable(names: &[String], store: &Store, file: &Path) -> Result<(), C
         if entry.is_dev() {
             let message = format!("context \"{name}\" is managed by `kr dev`");
             return Err(CliError::new(Kind::Refused, message)
-                .hint("remove it together with the cluster: `kr dev down --delete`"));
+                .hint(format!("remove it together with the cluster: `kr dev down --delete -c {name}`")));
         }
     }
     Ok(())

@@ -56,9 +56,29 @@ impl WhichArgs {
         Ok(name)
     }
 
+    /// Like [`WhichArgs::name`], for a command that deletes data. Returns a usage error if the user has named no cluster, and
+    /// `kr dev up` would mean another one that exists.
+    pub(super) fn name_for_deletion(&self, context: &Context) -> Result<String, CliError> {
+        let name = self.name(context)?;
+        let is_implied = self.explicit_name(context)?.is_none();
+        if is_implied && name != DEFAULT_NAME && cluster_directory(context, DEFAULT_NAME)?.holds_state() {
+            let message = format!(
+                "this command deletes data, and could mean the current cluster \"{name}\" or the default cluster \"{DEFAULT_NAME}\""
+            );
+            return Err(
+                CliError::usage(message).hint(format!("repeat with --name {DEFAULT_NAME} or --name {name}"))
+            );
+        }
+        Ok(name)
+    }
+
+    fn explicit_name(&self, context: &Context) -> Result<Option<String>, CliError> {
+        let selected = selected_cluster(self.name.as_deref(), context)?;
+        Ok(selected.or_else(|| context.environment.var(NAME_VARIABLE).map(str::to_owned)))
+    }
+
     fn find(&self, context: &Context) -> Result<String, CliError> {
-        let of_environment = || context.environment.var(NAME_VARIABLE).map(str::to_owned);
-        if let Some(name) = selected_cluster(self.name.as_deref(), context)?.or_else(of_environment) {
+        if let Some(name) = self.explicit_name(context)? {
             return Ok(name);
         }
         let Config { bootstrap, context: chosen, .. } = &context.config;
@@ -118,6 +138,9 @@ pub(super) fn remote_error(error: RemoteError) -> CliError {
     };
     let hint = match &error {
         RemoteError::Refused { hint, .. } => hint.clone(),
+        RemoteError::TimedOut(_) => {
+            Some("if the process is suspended, resume it with `fg` in its terminal".to_owned())
+        }
         _ => None,
     };
     let error = CliError::new(kind, error.to_string());

@@ -67,7 +67,9 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
     let cluster_dirs = if args.all {
         ClusterDir::all(&root(context)?)
     } else {
-        vec![existing(context, &args.name.name(context)?)?.0]
+        let name =
+            if args.delete { args.name.name_for_deletion(context)? } else { args.name.name(context)? };
+        vec![existing(context, &name)?.0]
     };
     if args.delete {
         let losses: Vec<_> = cluster_dirs
@@ -96,7 +98,10 @@ async fn down(cluster_dir: &ClusterDir, delete: bool, context: &Context) -> Resu
         cluster_dir.dir().file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let was_running = cluster_dir.is_running();
     if was_running {
-        remote(cluster_dir, context).down().await.map_err(remote_error)?;
+        remote(cluster_dir, context)
+            .down()
+            .await
+            .map_err(|error| with_kill_hint(remote_error(error), cluster_dir))?;
         wait_until_gone(cluster_dir, &name).await?;
     }
     // The files of an ephemeral cluster whose process was killed are no longer needed.
@@ -113,12 +118,22 @@ async fn down(cluster_dir: &ClusterDir, delete: bool, context: &Context) -> Resu
     Ok(StoppedCluster { name, was_running, deleted: delete || is_gone })
 }
 
+/// Names the process of a cluster that does not stop.
+fn with_kill_hint(error: CliError, cluster_dir: &ClusterDir) -> CliError {
+    match cluster_dir.state().ok().flatten().and_then(|state| state.pid) {
+        Some(pid) if cluster_dir.is_running() => {
+            error.hint(format!("if the process hangs, end it with `kill -9 {pid}`"))
+        }
+        _ => error,
+    }
+}
+
 pub(super) async fn wait_until_gone(cluster_dir: &ClusterDir, name: &str) -> Result<(), CliError> {
     let began = Instant::now();
     while cluster_dir.is_running() {
         if began.elapsed() > EXIT_TIMEOUT {
             let message = format!("the process of cluster \"{name}\" does not exit");
-            return Err(CliError::new(Kind::Unreachable, message));
+            return Err(with_kill_hint(CliError::new(Kind::Unreachable, message), cluster_dir));
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
     }

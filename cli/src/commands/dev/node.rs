@@ -147,10 +147,11 @@ published!(ChangedNodeRow, "dev node add", "dev node remove", "dev node replace-
 
 /// Runs a verb of `kr dev node`.
 pub async fn run(command: NodeCommand, context: &mut Context) -> Result<Exit, CliError> {
-    let (NodeCommand::Add(AddNodeArgs { name, .. })
-    | NodeCommand::Remove(RemoveNodeArgs { name, .. })
-    | NodeCommand::ReplaceDisk(ReplaceDiskArgs { name, .. })) = &command;
-    let name = name.name(context)?;
+    let name = match &command {
+        NodeCommand::Add(args) => args.name.name(context)?,
+        NodeCommand::Remove(args) => args.name.name_for_deletion(context)?,
+        NodeCommand::ReplaceDisk(args) => args.name.name_for_deletion(context)?,
+    };
     let remote = running(context, &name)?;
     let change = match command {
         NodeCommand::Add(args) => NodeChange::Add(new_node(args, context)?),

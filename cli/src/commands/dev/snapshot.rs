@@ -232,7 +232,7 @@ async fn restore(
     snapshots: &Snapshots,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let name = args.name.name(context)?;
+    let name = args.name.name_for_deletion(context)?;
     let cluster_dir = cluster_directory(context, &name)?;
     // A damaged snapshot must be found before the cluster is replaced.
     snapshots.open(&args.snapshot).and_then(|snapshot| snapshot.verify()).map_err(interchange_error)?;

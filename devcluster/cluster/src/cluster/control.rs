@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use kr_node::{FaultRule, GroupAction, RuleError, RuleStatus};
 use kr_traffic::ClientList;
+use rustix::process::{Pid, Signal, kill_process};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -253,8 +254,20 @@ impl Remote {
         }
     }
 
-    /// Shuts the cluster down.
+    /// Resumes the process if it is suspended, as after Ctrl-Z. The kernel names the process, because the id in the state
+    /// file may be that in a container.
+    async fn resume_process(&self) -> io::Result<()> {
+        let peer = unix_socket::connect(&self.socket).await?.peer_cred()?;
+        if let Some(pid) = peer.pid().and_then(Pid::from_raw) {
+            kill_process(pid, Signal::CONT)?;
+        }
+        Ok(())
+    }
+
+    /// Shuts the cluster down, also if its process is suspended.
     pub async fn down(&self) -> Result<(), RemoteError> {
+        // The request reports a process that does not answer.
+        let _ = self.resume_process().await;
         match self.call(&Request::Down, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Down => Ok(()),
             other => Err(invalid_response(&other)),
