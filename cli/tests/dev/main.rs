@@ -27,6 +27,7 @@ mod recovery;
 mod regex;
 mod rehearse;
 mod resend;
+mod restarts;
 mod review;
 // Other systems deliver loopback data with a delay, so that a step could end too early.
 #[cfg(target_os = "linux")]

@@ -198,7 +198,7 @@ impl UpError {
                 return Some(format!("undo the faults with `kr dev heal --name {name}`"));
             }
             Self::NodeEnded { reason, .. } if reason.contains(&Errno::NOSPC.to_string()) => {
-                "free some space, or choose another directory with KR_DATA_DIR"
+                "free some space and run `kr dev up`, or choose another directory with KR_DATA_DIR"
             }
             Self::NodeEnded { .. } | Self::NotReady { .. } | Self::Security { .. } => {
                 "see `kr dev logs` for details"

@@ -19,9 +19,10 @@ use crate::error::UpError;
 use crate::logs;
 use crate::nodes::host::Site;
 use crate::nodes::reservation::take;
-use crate::os::ports::PortError;
+use crate::os::ports::{Port, PortError};
 use crate::plan::PortRule;
 use crate::spec::listen::addresses;
+use crate::spec::{RegistryChoice, Spec};
 use crate::state_file::State;
 use crate::traffic::registry::RegistryTraffic;
 
@@ -29,6 +30,18 @@ use crate::traffic::registry::RegistryTraffic;
 const PORT: u16 = 8081;
 /// Client file of an open cluster.
 const CLIENT_FILE: &str = "java.properties";
+
+/// Lets a start with `--port` choose another port for the registry if that of the last run is taken.
+pub(crate) fn give_up_taken_port(state: &mut State, spec: &Spec) {
+    let Some(port) = state.registry_port.filter(|port| *port != 0) else { return };
+    if spec.port.is_none() || matches!(spec.registry, Some(RegistryChoice::OnPort(_))) {
+        return;
+    }
+
+    if let Err(PortError::Taken { .. }) = Port::reserve(PortRule::Exactly(port), &addresses(state.listen)) {
+        state.registry_port = Some(0);
+    }
+}
 
 /// Listens on the port of the registry, if the cluster has one. A port that is still 0 is chosen and put into the state.
 pub(crate) fn listen(

@@ -10,6 +10,7 @@ use kr_text::duration::show_duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::faults::fault::DiskFault;
 use crate::spec::profile_name;
 use crate::state_file::{NodeState, State};
 
@@ -165,6 +166,16 @@ impl NodeView {
 }
 
 impl ClusterStatus {
+    /// Returns the ids of the nodes that have failed without an injected fault of their disk.
+    pub fn failed_nodes(&self) -> Vec<i32> {
+        let verbs = [DiskFault::Full, DiskFault::Failed].map(DiskFault::verb);
+        let disk_faults = self.faults.iter().filter(|active| verbs.contains(&active.fault.as_str()));
+        let explained: Vec<i32> = disk_faults.flat_map(|active| &active.nodes).copied().collect();
+
+        let failed = self.nodes.iter().filter(|node| node.state == "failed");
+        failed.map(|node| node.id).filter(|id| !explained.contains(id)).collect()
+    }
+
     /// Creates the status of a cluster that is not running.
     pub fn down(state: &State, data_dir: String) -> Self {
         Self {

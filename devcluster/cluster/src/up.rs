@@ -145,13 +145,24 @@ async fn plan_and_start(
     let others = ports_of_other_clusters(root, &spec.name);
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
-    let plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
+    let mut plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
     open_files::raise(plan.nodes.len())?;
     for planned in &plan.nodes {
         check_identity(cluster_dir, &plan.state, planned, &RealDisk::default())?;
     }
-    let hosts = reserve_ports_with_retry(&plan, &others).await?;
-    let has_free_ports = plan.nodes.iter().any(|node| node.broker_port == Some(PortRule::Any));
+
+    let hosts = match (reserve_ports_with_retry(&plan, &others).await, &observed) {
+        // With `--port 0`, a cluster keeps its ports as long as they are free.
+        (Err(UpError::Port(PortError::Taken { .. })), Some(observed)) if spec.port == Some(0) => {
+            plan::move_ports(&mut plan.nodes, spec, observed)?;
+            reserve_ports_with_retry(&plan, &others).await?
+        }
+        (hosts, _) => hosts?,
+    };
+    registry::give_up_taken_port(&mut plan.state, spec);
+
+    let has_free_ports =
+        spec.port == Some(0) || plan.nodes.iter().any(|node| node.broker_port == Some(PortRule::Any));
     let users = spec.scram_credentials.iter().map(|credential| credential.record()).collect();
     let reserved =
         Reserved { state: plan.state, hosts, seed, users, is_new: observed.is_none(), has_free_ports };
@@ -283,7 +294,9 @@ pub(crate) async fn start(
     // The dispatcher owns the nodes. The cluster reaches them only through these channels.
     let (commands, inbox) = mpsc::channel(COMMANDS);
     let (notices, _) = broadcast::channel(NOTICES);
-    let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
+    let unbalanced_restart = watch::Sender::new((!is_new).then_some(started));
+    let mut dispatcher =
+        Dispatcher::new(site, hosts, commands.downgrade(), notices.clone(), unbalanced_restart.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
 
@@ -299,6 +312,7 @@ pub(crate) async fn start(
         unused_rules: Default::default(),
         traffic,
         lock: Mutex::new(Some(lock)),
+        unbalanced_restart,
         ended,
         replication: replication_defaults,
         reshaping: tokio::sync::Mutex::default(),
@@ -320,6 +334,10 @@ fn syncs(state: &State) -> Syncs {
 fn spawn_tasks(socket: UnixListener, inner: &Arc<Inner>) {
     tokio::spawn(control::serve(socket, Arc::downgrade(inner)));
     tokio::spawn(cluster::stalls::watch(&inner.state.borrow(), Arc::downgrade(inner)));
+    tokio::spawn(cluster::leaders::balance_after_restarts(
+        inner.unbalanced_restart.subscribe(),
+        Arc::downgrade(inner),
+    ));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(inner)));
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     tokio::spawn(crate::os::heap::trim_when_idle(Arc::downgrade(inner)));

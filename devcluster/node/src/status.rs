@@ -61,6 +61,11 @@ pub struct ControllerStatus {
     pub offline: usize,
     /// Names of the first such partitions.
     pub offline_examples: Vec<String>,
+    /// Number of partitions that another broker leads although their preferred leader is unfenced. Partitions that are
+    /// being reassigned do not count.
+    pub imbalanced: usize,
+    /// Number of those partitions whose preferred leader is not in the ISR.
+    pub preferred_out_of_sync: usize,
 }
 
 impl ControllerStatus {
@@ -70,6 +75,15 @@ impl ControllerStatus {
         let mut status = Self { unfenced: unfenced.collect(), ..Self::default() };
         for topic in image.topics() {
             for (index, partition) in &topic.partitions {
+                if let Some(preferred) = partition.preferred_leader()
+                    && partition.leader.is_some_and(|leader| leader != preferred)
+                    && status.unfenced.contains_key(&preferred)
+                    && !partition.is_reassigning()
+                {
+                    status.imbalanced += 1;
+                    status.preferred_out_of_sync += usize::from(!partition.isr.contains(&preferred));
+                }
+
                 match partition.leader {
                     Some(leader) => status.leaders.extend([leader]),
                     None if compares_logs && image.expects_recovery(partition) => status.recovering += 1,

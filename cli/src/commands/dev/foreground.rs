@@ -13,7 +13,8 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use kr_devcluster::{Cluster, ClusterStatus, End};
 
 use crate::context::Context;
-use crate::error::Exit;
+use crate::context::dev_clusters::up_error;
+use crate::error::{CliError, Exit};
 use crate::output::escape::escape;
 use crate::process::signals::Signals;
 
@@ -28,26 +29,33 @@ pub(super) const DIRECTORY_DELETED: &str =
 const STATES: [&str; 7] = ["running", "fenced", "paused", "stopping", "stopped", "killed", "failed"];
 
 /// Shows notices and the status line until a signal or another process stops the cluster. The first signal shuts it down,
-/// and a second one crashes it.
+/// and a second one crashes it. With `exits_on_failure`, also ends a cluster whose nodes have failed.
 pub(super) async fn wait_until_stopped(
     cluster: &Cluster,
+    exits_on_failure: bool,
     signals: &mut Signals,
     mut line: StatusLine,
     context: &mut Context,
-) -> Exit {
+) -> Result<Exit, CliError> {
     let mut notices = cluster.notices();
+    let mut failure = std::pin::pin!(cluster.failed());
     loop {
         tokio::select! {
             () = signals.next() => break,
             end = cluster.ended() => {
                 line.clear();
                 return match end {
-                    End::Down => Exit::DONE,
+                    End::Down => Ok(Exit::DONE),
                     End::DirectoryDeleted => {
                         context.warn(DIRECTORY_DELETED);
-                        Exit::FAILED
+                        Ok(Exit::FAILED)
                     }
                 };
+            }
+            error = &mut failure, if exits_on_failure => {
+                line.clear();
+                cluster.crash().await;
+                return Err(up_error(error));
             }
             notice = notices.recv() => if let Ok(notice) = notice {
                 line.print_line(&format!("node {} {}", notice.node, notice.text), context);
@@ -59,10 +67,10 @@ pub(super) async fn wait_until_stopped(
     line.clear();
     context.note("shutting down; press Ctrl-C again to exit immediately");
     tokio::select! {
-        () = cluster.down() => Exit::DONE,
+        () = cluster.down() => Ok(Exit::DONE),
         () = signals.next() => {
             cluster.crash().await;
-            Exit::INTERRUPTED
+            Ok(Exit::INTERRUPTED)
         }
     }
 }

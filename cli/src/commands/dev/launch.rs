@@ -20,9 +20,6 @@ use crate::context::dev_clusters::{
 };
 use crate::process::signals::Signals;
 
-/// Maximum time for the replicas of a cluster from a snapshot to get in sync before it counts as ready.
-const ISR_PATIENCE: Duration = Duration::from_secs(10);
-
 /// Request to run a cluster. The supervisor of a detached cluster receives it as JSON.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Launch {
@@ -31,6 +28,9 @@ pub(super) struct Launch {
     pub(super) snapshot: Option<String>,
     /// Maximum time to wait until the cluster is ready.
     pub(super) ready_timeout: Duration,
+    /// True if the process ends when the nodes have failed, so that the restart policy of a container applies.
+    #[serde(default)]
+    pub(super) exits_on_failure: bool,
 }
 
 /// Starts the cluster and waits until it is ready. Returns no cluster if another process runs it.
@@ -119,9 +119,9 @@ pub(super) async fn serve(
     line: StatusLine,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let exit = wait_until_stopped(cluster, signals, line, context).await;
+    let exit = wait_until_stopped(cluster, launch.exits_on_failure, signals, line, context).await;
     forget_if_ephemeral(launch, context)?;
-    Ok(exit)
+    exit
 }
 
 /// Stops a cluster that could not be announced, for example because the reader of the output has ended.
@@ -141,15 +141,11 @@ fn forget_if_ephemeral(launch: &Launch, context: &Context) -> Result<(), CliErro
 pub(super) async fn wait_until_ready(
     cluster: &Cluster,
     topics: &[TopicSpec],
-    is_from_snapshot: bool,
     ready_timeout: Duration,
     interruption: impl Future,
 ) -> Result<(), CliError> {
     let ready = async {
         cluster.ready(ready_timeout).await?;
-        if is_from_snapshot {
-            cluster.balance_leaders(ISR_PATIENCE.min(ready_timeout), ready_timeout).await?;
-        }
         cluster.create_topics(topics, ready_timeout).await
     };
     tokio::select! {
@@ -165,14 +161,7 @@ async fn wait_for_new_cluster(
     signals: &mut Signals,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
-    let outcome = wait_until_ready(
-        cluster,
-        &launch.spec.topics,
-        launch.snapshot.is_some(),
-        launch.ready_timeout,
-        signals.next(),
-    )
-    .await;
+    let outcome = wait_until_ready(cluster, &launch.spec.topics, launch.ready_timeout, signals.next()).await;
     if let Err(error) = outcome {
         cluster.crash().await;
         return Err(error);
@@ -197,13 +186,15 @@ async fn wait_for_new_cluster(
     })
 }
 
-/// Waits until a cluster of another process is ready, creates the requested topics, and describes the cluster.
+/// Starts the failed nodes of a cluster of another process, waits until it is ready, creates the requested topics, and
+/// describes the cluster.
 async fn describe_running_cluster(
     remote: &Remote,
     launch: &Launch,
     context: &Context,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
+    remote.start_failed_nodes().await.map_err(remote_error)?;
     remote.ready(launch.ready_timeout).await.map_err(remote_error)?;
     let topics: Vec<String> = launch.spec.topics.iter().map(ToString::to_string).collect();
     if !topics.is_empty() {

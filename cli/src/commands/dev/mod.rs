@@ -308,7 +308,7 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Import(args) => import::run(args, context).await,
         DevCommand::Node(command) => node::run(command, context).await,
         DevCommand::Snapshot(command) => Box::pin(snapshot::run(command, context)).await,
-        DevCommand::List => list::run(context),
+        DevCommand::List => list::run(context).await,
         DevCommand::Kill(args) => process::inject(Action::Kill, args, context).await,
         DevCommand::Stop(args) => process::inject(Action::Stop, args, context).await,
         DevCommand::PowerOff(args) => process::inject(Action::PowerOff, args, context).await,

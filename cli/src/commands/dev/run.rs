@@ -100,14 +100,7 @@ async fn with_cluster(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let topics = args.shape.spec(&cluster.state().name).topics;
-    wait_until_ready(
-        cluster,
-        &topics,
-        args.shape.snapshot.is_some(),
-        ready_timeout(None, context),
-        signals.next(),
-    )
-    .await?;
+    wait_until_ready(cluster, &topics, ready_timeout(None, context), signals.next()).await?;
     if let Some(files) = files {
         files.apply_until(signals.next(), cluster.cluster_dir(), &cluster.state(), context).await?;
     }

@@ -23,7 +23,13 @@ pub async fn run(args: StatusArgs, context: &mut Context) -> Result<Exit, CliErr
     } else {
         ClusterStatus::down(&state, cluster_dir.dir().display().to_string())
     };
-    context.show(&Report::of(vec![status]))
+    let has_failed_nodes = !status.failed_nodes().is_empty();
+
+    let exit = context.show(&Report::of(vec![status]))?;
+    if has_failed_nodes {
+        context.note("hint: start the failed nodes with `kr dev up`");
+    }
+    Ok(exit)
 }
 
 impl Item for ClusterStatus {

@@ -88,6 +88,7 @@ impl UpArgs {
             spec,
             snapshot: self.shape.snapshot.clone(),
             ready_timeout: self.wait.flatten().unwrap_or(READY_TIMEOUT),
+            exits_on_failure: self.container,
         }
     }
 }

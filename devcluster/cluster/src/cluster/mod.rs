@@ -3,9 +3,11 @@
 //! The other files add one operation each, for this process and for others, which connect through [`control`].
 
 pub(crate) mod control;
+mod failures;
 pub(crate) mod fault_rules;
 pub(crate) mod freeze;
 mod inject;
+pub(crate) mod leaders;
 mod rebalance;
 mod reshape;
 mod resolve;
@@ -85,6 +87,8 @@ pub(crate) struct Inner {
     pub(crate) replication: BTreeMap<String, String>,
     /// Held during a change of the nodes, so that changes happen one after the other.
     pub(crate) reshaping: tokio::sync::Mutex<()>,
+    /// Time of the last start after all brokers were down, until the leaders are balanced.
+    pub(crate) unbalanced_restart: watch::Sender<Option<Instant>>,
     pub(crate) ended: watch::Sender<Option<End>>,
 }
 
@@ -118,7 +122,8 @@ impl Cluster {
     }
 
     /// Waits until every running broker is unfenced and up to date, and every partition that can get a leader has one.
-    /// Nodes that are cut off from the active controller are not waited for.
+    /// Nodes that are cut off from the active controller are not waited for. After a restart of all brokers, also waits for
+    /// the preferred leaders, for at most half of the timeout.
     ///
     /// # Errors
     /// Fails if a node failed without an injected cause, the faults leave the quorum without a majority, or the timeout has passed.
@@ -131,10 +136,11 @@ impl Cluster {
         let began = Instant::now();
         let name = &self.state().name.clone();
         loop {
+            // Read first, so that the status of the nodes includes an election that has ended.
+            let restart = *self.inner.unbalanced_restart.borrow();
             let snapshots = self.snapshots().await;
-            let has_failed = |snapshot: &&NodeSnapshot| {
-                snapshot.state == "failed" && !snapshot.has_disk_fault && Some(snapshot.node.id) != node
-            };
+            let has_failed =
+                |snapshot: &&NodeSnapshot| snapshot.has_failed_by_itself() && Some(snapshot.node.id) != node;
             if let Some(failed) = snapshots.iter().find(has_failed) {
                 let reason = failed.reason.clone().unwrap_or_else(|| "failed".to_owned());
                 return Err(UpError::NodeEnded { node: failed.node.id, reason });
@@ -145,12 +151,18 @@ impl Cluster {
             let seen = readiness::with_quorum(seen, &controllers)
                 .map_err(|reason| UpError::NoQuorum { name: name.clone(), reason })?;
             let missing = readiness::missing(&seen).or_else(|| readiness::pending_elections(&seen, &own));
-            let Some(reason) = missing else {
-                return self.load_registry(timeout.saturating_sub(began.elapsed())).await;
-            };
-            if began.elapsed() >= timeout {
-                return Err(UpError::NotReady { name: name.clone(), waited: timeout, reason });
+            if let Some(reason) = missing {
+                if began.elapsed() >= timeout {
+                    return Err(UpError::NotReady { name: name.clone(), waited: timeout, reason });
+                }
+            } else {
+                let is_balancing =
+                    restart.is_some_and(|restart| self.awaits_preferred_leaders(restart, &seen));
+                if !is_balancing || began.elapsed() >= timeout / 2 {
+                    return self.load_registry(timeout.saturating_sub(began.elapsed())).await;
+                }
             }
+
             let pause = began.elapsed() / READY_POLL_DIVISOR;
             tokio::time::sleep(pause.clamp(READY_POLL, READY_POLL_MAX)).await;
         }

@@ -4,7 +4,7 @@
 //! cluster that can start again.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use kr_node::Level;
 
@@ -26,8 +26,6 @@ use crate::status::{Action, NodeView};
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Number of times that a change may wait for its timeout.
 const WAITS_PER_CHANGE: u32 = 4;
-/// Pause between two checks of the ISRs.
-const ISR_POLL: Duration = Duration::from_millis(10);
 
 impl Remote {
     /// Like [`Cluster::change_node`].
@@ -94,31 +92,6 @@ impl Cluster {
                 }
             }
         }
-    }
-
-    /// Waits until the replicas on this cluster's brokers are in sync, and elects the preferred leaders. After a restart,
-    /// one broker would otherwise lead nearly all partitions. Replicas that are still behind after `patience` are left.
-    ///
-    /// # Errors
-    /// Fails like [`Cluster::ready`].
-    pub async fn balance_leaders(&self, patience: Duration, timeout: Duration) -> Result<(), UpError> {
-        let began = Instant::now();
-        let state = self.state();
-        let brokers = self.brokers(&self.snapshots().await).await;
-        let is_behind = |found: &Assignment| {
-            !found.isr.is_empty()
-                && found.replicas.iter().any(|id| state.node(*id).is_some() && !found.isr.contains(id))
-        };
-        while began.elapsed() < patience
-            && brokers.assignments(patience).await.is_ok_and(|all| all.iter().any(is_behind))
-        {
-            tokio::time::sleep(ISR_POLL.max(began.elapsed() / 20)).await;
-        }
-
-        if let Err(reason) = brokers.elect_preferred_leaders(timeout).await {
-            self.log(Level::Warn, &format!("cannot elect the preferred leaders: {reason}"));
-        }
-        self.ready(timeout).await
     }
 
     async fn add(

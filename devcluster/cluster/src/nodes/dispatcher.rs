@@ -6,11 +6,11 @@ mod faults;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kr_node::Level;
 use kr_server::{Exit, LogSink};
-use tokio::sync::{broadcast, mpsc, oneshot};
+use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 pub(crate) use self::faults::FaultCommand;
 use self::faults::Faults;
@@ -72,6 +72,13 @@ pub(crate) struct NodeSnapshot {
     pub(crate) has_disk_fault: bool,
 }
 
+impl NodeSnapshot {
+    /// Returns true if the node has failed, and no injected fault explains that.
+    pub(crate) fn has_failed_by_itself(&self) -> bool {
+        self.state == "failed" && !self.has_disk_fault
+    }
+}
+
 /// Notice that a node ended unexpectedly.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
@@ -96,6 +103,8 @@ pub(crate) struct Dispatcher {
     commands: mpsc::WeakSender<Command>,
     waiting: Vec<Waiting>,
     notices: broadcast::Sender<Notice>,
+    /// Set when a broker starts again after all were down, and cleared by the next fault.
+    unbalanced_restart: watch::Sender<Option<Instant>>,
     log: LogSink,
 }
 
@@ -105,10 +114,20 @@ impl Dispatcher {
         hosts: Vec<Host>,
         commands: mpsc::WeakSender<Command>,
         notices: broadcast::Sender<Notice>,
+        unbalanced_restart: watch::Sender<Option<Instant>>,
     ) -> Self {
         let hosts: BTreeMap<_, _> = hosts.into_iter().map(|host| (host.node.id, host)).collect();
         let log = logs::sink(&site.cluster_dir.logs(), logs::SUPERVISOR);
-        Self { site, hosts, faults: Faults::default(), commands, waiting: Vec::new(), notices, log }
+        Self {
+            site,
+            hosts,
+            faults: Faults::default(),
+            commands,
+            waiting: Vec::new(),
+            notices,
+            unbalanced_restart,
+            log,
+        }
     }
 
     /// Starts every node.
@@ -186,6 +205,10 @@ impl Dispatcher {
         duration: Option<Duration>,
         reply: oneshot::Sender<Vec<NodeReport>>,
     ) {
+        if !matches!(action, Action::Start | Action::Resume) {
+            self.unbalanced_restart.send_replace(None);
+        }
+
         let until = self.schedule_end(duration);
         let mut reports = Vec::new();
         let mut ending = BTreeSet::new();
@@ -286,7 +309,13 @@ impl Dispatcher {
 
     fn start(&mut self, node: i32) {
         self.faults.restarts.remove(&node);
+        let is_any_broker_up =
+            self.hosts.values().any(|host| host.node.roles.is_broker() && host.state.handle().is_some());
         let Some(host) = self.hosts.get_mut(&node) else { return };
+        if host.run > 0 && !is_any_broker_up {
+            self.unbalanced_restart.send_replace(Some(Instant::now()));
+        }
+
         match host.start(&self.site) {
             Ok(handle) => {
                 let mut exit = handle.watch_exit();

@@ -46,13 +46,13 @@ pub enum PlanError {
         /// Description of the current quorum.
         has: String,
     },
-    /// The ports would change. They are fixed when the cluster is created.
-    #[error("cluster \"{name}\" uses the ports from {has} on; they cannot be changed")]
-    Port {
+    /// The ports would change, but the brokers would still advertise an old one.
+    #[error("cannot move cluster \"{name}\" to other ports: advertised.listeners names its port {port}")]
+    AdvertisedPort {
         /// Name of the cluster.
         name: String,
-        /// Port of the first broker.
-        has: u16,
+        /// Advertised port.
+        port: u16,
     },
     /// The racks would change. They are fixed when the broker is created.
     #[error("the racks of cluster \"{name}\" cannot be changed after it was created")]
@@ -142,7 +142,7 @@ impl PlanError {
             Self::Shrink { .. }
                 | Self::LogDirs { .. }
                 | Self::Quorum { .. }
-                | Self::Port { .. }
+                | Self::AdvertisedPort { .. }
                 | Self::Racks { .. }
                 | Self::SecureMode { .. }
                 | Self::Metadata { .. }
@@ -161,7 +161,6 @@ impl PlanError {
             }
             Self::LogDirs { .. }
             | Self::OnlyWhenNew { .. }
-            | Self::Port { .. }
             | Self::Racks { .. }
             | Self::SecureMode { .. }
             | Self::Metadata { .. } => {
@@ -171,6 +170,9 @@ impl PlanError {
                 "list the properties with `kr broker config get 1 --all`; to skip unknown ones as Kafka does, \
                  put the settings into a file for `kr dev up --server-properties FILE`",
             ),
+            Self::AdvertisedPort { .. } => {
+                Some("use --port N, and name the new ports with --set advertised.listeners=LISTENERS")
+            }
             Self::SharedProperty(_) => Some("set it for all nodes with `kr dev up --set KEY=VALUE`"),
             Self::ConflictsWithMetadata(_) | Self::Conflict(_) | Self::NoSuchNode { .. } => None,
             Self::Name(_) | Self::Count { .. } | Self::OwnProperty { .. } | Self::PropertyValue { .. } => {

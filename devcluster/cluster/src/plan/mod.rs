@@ -1,6 +1,6 @@
 //! Plans a cluster from the user's options and the existing state. Pure functions.
 //!
-//! A later start keeps the identity, ports and controllers of a cluster. It can add brokers, and change properties and the
+//! A later start keeps the identity and controllers of a cluster. It can add brokers, and change ports, properties and the
 //! profile.
 
 pub(crate) mod error;
@@ -299,8 +299,8 @@ fn plan_seeded(spec: &Spec, seed: &Seed, taken: &BTreeSet<u16>, new_id: String) 
     Ok(plan)
 }
 
-/// Plans another start of an existing cluster. Its nodes keep their ports, and brokers are added up to `--nodes`. Refuses
-/// options that would change the quorum, the ports or the racks, or remove brokers or log directories.
+/// Plans another start of an existing cluster. Its nodes keep their ports unless `--port` names another, and brokers are added
+/// up to `--nodes`. Refuses options that would change the quorum or the racks, or remove brokers or log directories.
 fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     check_fixed_options(spec, observed)?;
 
@@ -316,7 +316,12 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
         return Err(PlanError::LogDirs { name: name(), has: observed.log_dirs, wanted: log_dirs });
     }
 
-    let nodes = nodes_with_added_brokers(observed, wanted, &spec.racks);
+    let mut nodes = nodes_with_added_brokers(observed, wanted, &spec.racks);
+    let first_port = observed.brokers().next().map_or(BROKER_PORT, |node| node.broker_port);
+    if spec.port.is_some_and(|port| port != 0 && port != first_port) {
+        move_ports(&mut nodes, spec, observed)?;
+    }
+
     let mut state = observed.clone();
     state.nodes = Vec::new();
     state.log_dirs = log_dirs;
@@ -326,7 +331,7 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }
 
-/// Refuses options that differ from what was fixed when the cluster was created, such as its quorum, ports and racks.
+/// Refuses options that differ from what was fixed when the cluster was created, such as its quorum and racks.
 fn check_fixed_options(spec: &Spec, observed: &State) -> Result<(), PlanError> {
     let name = || observed.name.clone();
 
@@ -340,11 +345,6 @@ fn check_fixed_options(spec: &Spec, observed: &State) -> Result<(), PlanError> {
     }
     if let Some((option, has)) = differing_first_option(spec, observed) {
         return Err(PlanError::OnlyWhenNew { name: name(), option, has });
-    }
-
-    let first_port = observed.brokers().next().map_or(BROKER_PORT, |node| node.broker_port);
-    if spec.port.is_some_and(|wanted| wanted != 0 && wanted != first_port) {
-        return Err(PlanError::Port { name: name(), has: first_port });
     }
 
     let has_other_rack = |(index, node): (usize, &NodeState)| node.rack != rack(&spec.racks, index);
@@ -379,6 +379,25 @@ fn nodes_with_added_brokers(observed: &State, brokers: u32, racks: &[String]) ->
     }
     nodes.sort_by_key(|plan| plan.node.id);
     nodes
+}
+
+/// Gives the nodes of an existing cluster the ports of `--port`. Refuses if a setting of an earlier run would still send
+/// clients to an old port, where another cluster may listen.
+pub(crate) fn move_ports(nodes: &mut [NodePlan], spec: &Spec, observed: &State) -> Result<(), PlanError> {
+    const ADVERTISED: &str = "advertised.listeners";
+
+    let is_replaced = spec.replaces_settings || spec.properties.contains_key(ADVERTISED);
+    if !is_replaced && let Some(listeners) = observed.properties.get(ADVERTISED) {
+        let mut ports =
+            listeners.split(',').filter_map(|entry| entry.trim().rsplit_once(':')?.1.parse::<u16>().ok());
+        if let Some(port) = ports.find(|port| observed.ports().any(|old| old == *port)) {
+            return Err(PlanError::AdvertisedPort { name: observed.name.clone(), port });
+        }
+    }
+
+    let brokers = nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u32;
+    assign_ports(nodes, first_port(spec, brokers, &BTreeSet::new())?);
+    Ok(())
 }
 
 /// Gives the nodes new ports. `first` is the port of the first broker, or `None` for any free ports.
@@ -610,7 +629,6 @@ mod tests {
         assert!(refused(Spec { nodes: Some(1), ..spec() }).contains("cannot be reduced to 1"));
         assert!(refused(Spec { controllers: Some(1), ..spec() }).contains("3 combined controllers"));
         assert!(refused(Spec { layout: Some(Layout::Separate), ..spec() }).contains("quorum"));
-        assert!(refused(Spec { port: Some(7000), ..spec() }).contains("from 9092"));
         assert!(refused(Spec { racks: vec!["a".to_owned()], ..spec() }).contains("racks"));
     }
 
@@ -684,7 +702,28 @@ mod tests {
         };
         assert_eq!(kept(&spec()), Ok(1));
         assert_eq!(kept(&with("PLAINTEXT://:7000,B://:8100")), Ok(0));
-        assert!(matches!(kept(&with("PLAINTEXT://:7100")), Err(PlanError::Port { .. })));
+        assert_eq!(kept(&with("PLAINTEXT://:7100")), Ok(0));
+    }
+
+    #[test]
+    fn existing_cluster_moves_unless_it_would_advertise_an_old_port() {
+        let advertising = |port: u16| Spec {
+            properties: [("advertised.listeners".to_owned(), format!("PLAINTEXT://box:{port}"))].into(),
+            ..spec()
+        };
+        let moved = |first: Spec, again: Spec| {
+            let state = state_after(fresh(&first).expect("a plan"));
+            plan(&Spec { port: Some(7000), ..again }, None, Some(&state), &BTreeSet::new(), String::new())
+                .map(|plan| state_after(plan).nodes[2].ports().collect::<Vec<_>>())
+        };
+
+        assert_eq!(moved(spec(), spec()), Ok(vec![7002, 17002]));
+        assert!(matches!(
+            moved(advertising(9092), spec()),
+            Err(PlanError::AdvertisedPort { port: 9092, .. })
+        ));
+        assert!(moved(advertising(9092), advertising(7000)).is_ok());
+        assert!(moved(advertising(500), spec()).is_ok());
     }
 
     #[test]

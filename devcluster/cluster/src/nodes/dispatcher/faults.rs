@@ -98,6 +98,8 @@ impl Dispatcher {
     }
 
     fn add_faults(&mut self, effects: Vec<Effect>, duration: Option<Duration>) -> Vec<NodeReport> {
+        self.unbalanced_restart.send_replace(None);
+
         let until = self.schedule_end(duration);
         let mut reports = Vec::new();
         for effect in effects {
