@@ -60,6 +60,9 @@ impl Transfer {
     }
 }
 
+/// Selects the files of a partition by their names.
+pub(crate) type FileFilter = fn(&str) -> bool;
+
 /// Files of a log directory that a copy needs.
 #[derive(Debug)]
 pub(crate) struct LogDir {
@@ -75,14 +78,30 @@ pub(crate) struct LogDir {
 impl LogDir {
     /// Lists a log directory. Leaves out the metadata log, deleted partitions, and files that are not Kafka's.
     pub(crate) fn list(path: &Path) -> Result<Self, InterchangeError> {
+        Self::list_partitions(path, |_| true)
+    }
+
+    /// Like [`LogDir::list`], but with the metadata log, and only with the wanted files of each log.
+    pub(crate) fn list_with_metadata_log(
+        path: &Path,
+        is_wanted: FileFilter,
+    ) -> Result<Self, InterchangeError> {
+        let mut dir = Self::list_partitions(path, is_wanted)?;
+        if path.join(layout::METADATA_DIR).is_dir() {
+            dir.add_partition(layout::METADATA_DIR.to_owned(), is_wanted)?;
+        }
+        Ok(dir)
+    }
+
+    fn list_partitions(path: &Path, is_wanted: FileFilter) -> Result<Self, InterchangeError> {
         let mut dir =
             Self { path: path.to_owned(), partitions: Vec::new(), files: Vec::new(), stored_bytes: 0 };
-        for (name, metadata) in entries(path)? {
+        for (name, metadata) in entries(path, |_| true)? {
             let is_partition = name != layout::METADATA_DIR
                 && layout::parse_partition_dir(&name)
                     .is_some_and(|partition| partition.state != DirState::Deleted);
             if metadata.is_dir() && is_partition {
-                dir.add_partition(name)?;
+                dir.add_partition(name, is_wanted)?;
             } else if metadata.is_file() && SHARED_FILES.contains(&name.as_str()) {
                 dir.add_file(name.into(), &metadata);
             }
@@ -90,16 +109,10 @@ impl LogDir {
         Ok(dir)
     }
 
-    /// Adds the metadata log, if the directory has one.
-    pub(crate) fn with_metadata_log(mut self) -> Result<Self, InterchangeError> {
-        if self.path.join(layout::METADATA_DIR).is_dir() {
-            self.add_partition(layout::METADATA_DIR.to_owned())?;
-        }
-        Ok(self)
-    }
-
-    fn add_partition(&mut self, name: String) -> Result<(), InterchangeError> {
-        let files = entries(&self.path.join(&name))?.into_iter().filter(|(_, metadata)| metadata.is_file());
+    fn add_partition(&mut self, name: String, is_wanted: FileFilter) -> Result<(), InterchangeError> {
+        let files = entries(&self.path.join(&name), is_wanted)?
+            .into_iter()
+            .filter(|(_, metadata)| metadata.is_file());
         files.for_each(|(file, metadata)| self.add_file(Path::new(&name).join(file), &metadata));
         self.partitions.push(name);
         Ok(())
@@ -226,13 +239,17 @@ fn copy_range(source: &mut File, target: &mut File, range: Range<u64>, is_index:
     target.write_all(&bytes[..blocks.map_or(0, |last| bytes.len().min((last + 1) * ZEROS.len()))])
 }
 
-/// Returns the entries of a directory, ordered by name. Broken links are errors, because data may be missing.
-pub(crate) fn entries(dir: &Path) -> Result<Vec<(String, fs::Metadata)>, InterchangeError> {
+/// Returns the wanted entries of a directory, ordered by name. Broken links are errors, because data may be missing.
+fn entries(dir: &Path, is_wanted: FileFilter) -> Result<Vec<(String, fs::Metadata)>, InterchangeError> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).map_err(InterchangeError::at("read", dir))? {
         let path = entry.map_err(InterchangeError::at("read", dir))?.path();
-        let metadata = fs::metadata(&path).map_err(InterchangeError::at("read", &path))?;
-        found.extend(path.file_name().and_then(|name| name.to_str()).map(|name| (name.to_owned(), metadata)));
+        if let Some(name) = path.file_name().and_then(|name| name.to_str())
+            && is_wanted(name)
+        {
+            let metadata = fs::metadata(&path).map_err(InterchangeError::at("read", &path))?;
+            found.push((name.to_owned(), metadata));
+        }
     }
     found.sort_by(|a, b| a.0.cmp(&b.0));
     Ok(found)

@@ -5,13 +5,14 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security};
+use kr_log::layout::{self, Leftover};
 use kr_metadata::ResourceType;
 use kr_wire::metadata_records::ConfigRecord;
 use kr_wire::time::Now;
 use serde::{Deserialize, Serialize};
 
 use super::recovery::close_logs;
-use crate::copy::{LogDir, Transfer, copy_log_dirs, write_file};
+use crate::copy::{FileFilter, LogDir, Transfer, copy_log_dirs, write_file};
 use crate::detach::{DetachedLog, identify, machine_configs};
 use crate::error::InterchangeError;
 use crate::metadata_log::MetadataLog;
@@ -69,8 +70,11 @@ impl Snapshot {
     /// # Errors
     /// Fails if the snapshot is damaged.
     pub fn verify(&self) -> Result<(), InterchangeError> {
-        let size = size(&self.state, &self.dir)?;
-        if size == self.info.size_bytes {
+        let size = total_size(&self.state, &self.dir, is_cluster_file)?;
+        // Releases up to 0.6.0 also saved and counted the files of other programs.
+        if size == self.info.size_bytes
+            || total_size(&self.state, &self.dir, |_| true)? == self.info.size_bytes
+        {
             return Ok(());
         }
         Err(unusable(&self.name, &format!("its files have {size} bytes instead of {}", self.info.size_bytes)))
@@ -135,7 +139,7 @@ pub(super) fn copy_cluster(
         let reason = format!("cannot read the state of cluster \"{}\"", cluster_dir.name());
         InterchangeError::refused(reason, "check it with `kr dev list`")
     })?;
-    let dirs = log_dirs(&state, cluster_dir.dir())?;
+    let dirs = log_dirs(&state, cluster_dir.dir(), |name| is_cluster_file(name) && !is_cleaner_output(name))?;
     let pairs = dirs.iter().map(|dir| (dir, target.join(dir.path.file_name().unwrap_or_default())));
     copy_log_dirs(&pairs.collect::<Vec<_>>(), transfer)?;
     copy_security(&state, cluster_dir.dir(), target)?;
@@ -161,7 +165,7 @@ pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<()
         version: FORMAT,
         saved_ms,
         topics: log.image.topics().filter(|topic| !topic.name.starts_with("__")).count(),
-        size_bytes: size(&state, dir)?,
+        size_bytes: total_size(&state, dir, is_cluster_file)?,
         origin: origin.to_owned(),
     };
     let text =
@@ -170,14 +174,27 @@ pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<()
 }
 
 /// Lists the log directories of all nodes. One is missing after a simulated disk failure.
-fn log_dirs(state: &State, dir: &Path) -> Result<Vec<LogDir>, InterchangeError> {
+fn log_dirs(state: &State, dir: &Path, is_wanted: FileFilter) -> Result<Vec<LogDir>, InterchangeError> {
     let paths =
         state.nodes.iter().flat_map(|node| node.log_dir_names(state.log_dirs)).map(|name| dir.join(name));
-    paths.filter(|path| path.exists()).map(|path| LogDir::list(&path)?.with_metadata_log()).collect()
+    paths.filter(|path| path.exists()).map(|path| LogDir::list_with_metadata_log(&path, is_wanted)).collect()
 }
 
-fn size(state: &State, dir: &Path) -> Result<u64, InterchangeError> {
-    Ok(log_dirs(state, dir)?.iter().map(LogDir::size).sum())
+fn total_size(state: &State, dir: &Path, is_wanted: FileFilter) -> Result<u64, InterchangeError> {
+    Ok(log_dirs(state, dir, is_wanted)?.iter().map(LogDir::size).sum())
+}
+
+/// Returns false for the files that file managers and archivers add to the directory of a log, such as `.DS_Store`.
+fn is_cluster_file(name: &str) -> bool {
+    let is_from_windows = ["Thumbs.db", "desktop.ini"].contains(&name) || name.ends_with(":Zone.Identifier");
+    !name.starts_with('.') && !is_from_windows
+}
+
+/// Returns true for the unfinished output of a compaction. The cleaner threads of a frozen node keep writing and renaming
+/// these files, but no others. A starting node would delete them.
+fn is_cleaner_output(name: &str) -> bool {
+    layout::parse_offset_file(name.trim_end_matches(".tmp"))
+        .is_some_and(|file| file.leftover == Some(Leftover::Cleaned))
 }
 
 fn metadata(state: &State, dir: &Path) -> Result<Option<MetadataLog>, InterchangeError> {

@@ -78,6 +78,47 @@ async fn snapshot_with_a_missing_file_is_refused() {
 }
 
 #[tokio::test]
+async fn files_of_file_managers_are_no_damage_and_hide_none() {
+    let (original, snapshots) = saved().await;
+    let dir = snapshots.path("base").unwrap();
+    for folder in ["", "node-5", "node-5/orders-0", "node-20/__cluster_metadata-0"] {
+        for name in [".DS_Store", "Thumbs.db", &format!("._{SEGMENT}")] {
+            fs::write(dir.join(folder).join(name), [1; 100]).unwrap();
+        }
+    }
+    restore(&original, Spec::named("second"), &Transfer::default()).await.unwrap();
+
+    fs::remove_file(dir.join("node-5/orders-0").join(SEGMENT)).unwrap();
+    assert!(snapshots.open("base").unwrap().verify().is_err());
+}
+
+#[tokio::test]
+async fn older_snapshot_whose_size_includes_a_foreign_file_is_accepted() {
+    let (_original, snapshots) = saved().await;
+    let mut snapshot = snapshots.open("base").unwrap();
+    fs::write(snapshot.dir.join("node-5/orders-0/.DS_Store"), [1; 100]).unwrap();
+    snapshot.info.size_bytes += 100;
+
+    snapshot.verify().unwrap();
+}
+
+#[tokio::test]
+async fn only_unfinished_cleaner_output_may_vanish_during_a_save() {
+    let (original, _) = saved().await;
+    let partition = original.copy().dir().join("node-5/orders-0");
+
+    for (suffix, may_vanish) in
+        [("index.cleaned.tmp", true), ("log.cleaned", true), ("log.swap", false), ("log", false)]
+    {
+        // Like a file that was just renamed, a broken link is listed but cannot be read.
+        let path = partition.join(format!("00000000000000000007.{suffix}"));
+        std::os::unix::fs::symlink("gone", &path).unwrap();
+        assert_eq!(save(&original, &Transfer::default(), true).is_ok(), may_vanish, "{suffix}");
+        fs::remove_file(path).unwrap();
+    }
+}
+
+#[tokio::test]
 async fn killed_replacement_leaves_the_old_snapshot_and_the_next_save_cleans_up() {
     let (original, snapshots) = saved().await;
     let dir = original.root().join("snapshots");
