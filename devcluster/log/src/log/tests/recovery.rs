@@ -146,7 +146,7 @@ fn segment_whose_end_was_compacted_does_not_end_the_log() {
         file.set_len(0).unwrap();
         file.write_at(&batches, 0).unwrap();
         let log = open(&disk, config);
-        assert_eq!(log.end_offset(), Offset(if compact { 25 } else { 14 }), "only compaction leaves holes");
+        assert_eq!(log.end_offset(), Offset(25), "the policy may have changed since the compaction");
     }
 }
 
