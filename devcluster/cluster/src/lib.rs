@@ -61,7 +61,9 @@ pub use crate::os::ports::PortError;
 pub use crate::os::release_unused_memory;
 pub use crate::plan::check;
 pub use crate::plan::error::PlanError;
-pub use crate::plan::properties::{is_deployment_property, too_few_brokers, without_effect};
+pub use crate::plan::properties::{
+    is_deployment_property, replication_defaults_for, too_few_brokers, without_effect,
+};
 pub use crate::plan::running::{OptionRefused, check as check_running};
 pub use crate::registry::registry_variables;
 pub use crate::secure::{Authority, CertificateSubject, CertifiedKey};

@@ -71,6 +71,16 @@ pub enum Profile {
     Real,
 }
 
+impl Profile {
+    /// Returns the properties with which the profile replaces Kafka's defaults.
+    pub fn properties(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            Self::Fast => FAST,
+            Self::Real => &[],
+        }
+    }
+}
+
 /// Source of the voters of the metadata quorum.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum QuorumMode {
@@ -198,7 +208,7 @@ impl NodeConfig {
     ///
     /// DescribeConfigs reports these values as `STATIC_BROKER_CONFIG`.
     pub fn effective_properties(&self) -> BTreeMap<String, String> {
-        let profile: &[(&str, &str)] = if self.profile == Profile::Fast { FAST } else { &[] };
+        let profile = self.profile.properties();
         let mut properties: BTreeMap<String, String> =
             profile.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         properties.extend(self.own_properties().map(|(name, value)| (name.to_owned(), value)));

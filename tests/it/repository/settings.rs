@@ -4,7 +4,9 @@
 
 use std::fmt::Write as _;
 
+use kr_devcluster::replication_defaults_for;
 use kr_kafka::configs::{GROUP_KEYS, Key, TOPIC_KEYS, UNDESCRIBED_BROKER_KEYS, broker_keys};
+use kr_node::Profile;
 
 use crate::generated::check_page;
 use crate::tree::files;
@@ -36,8 +38,7 @@ fn section(page: &mut String, title: &str, mut keys: Vec<&Key>) {
         write!(page, "\n| key | default | description |\n|---|---|---|\n").expect(WRITES);
     }
     for key in active {
-        let default = key.default.filter(|default| !default.is_empty());
-        let default = default.map(|default| format!("`{default}`")).unwrap_or_default();
+        let default = default_text(key);
         writeln!(page, "| `{}` | {default} | {} |", key.name, key.doc.replace('|', "\\|")).expect(WRITES);
     }
     if !inert.is_empty() {
@@ -45,6 +46,21 @@ fn section(page: &mut String, title: &str, mut keys: Vec<&Key>) {
         for key in inert {
             writeln!(page, "- `{}`", key.name).expect(WRITES);
         }
+    }
+}
+
+/// Returns the default of a key in `kr dev`, which adapts replication to the number of brokers, and timers to the profile.
+fn default_text(key: &Key) -> String {
+    let by_broker_count = [1, 2, 3].map(|brokers| replication_defaults_for(brokers).remove(key.name));
+    if let [Some(one), Some(two), Some(more)] = by_broker_count {
+        return format!("`{more}` (`{two}` with two brokers, `{one}` with one)");
+    }
+
+    let default = key.default.filter(|default| !default.is_empty());
+    let default = default.map(|default| format!("`{default}`")).unwrap_or_default();
+    match Profile::Fast.properties().iter().find(|(name, _)| *name == key.name) {
+        Some((_, fast)) => format!("`{fast}` ({default} with `--profile real`)"),
+        None => default,
     }
 }
 

@@ -88,7 +88,11 @@ pub fn without_effect(properties: &BTreeMap<String, String>) -> impl Iterator<It
 
 /// Returns defaults for replication as in production, as far as there are enough brokers.
 pub(crate) fn replication_defaults(state: &State) -> BTreeMap<String, String> {
-    let brokers = state.nodes.iter().filter(|node| node.roles.is_broker()).count();
+    replication_defaults_for(state.brokers().count())
+}
+
+/// Returns the defaults for replication in a cluster with this number of brokers.
+pub fn replication_defaults_for(brokers: usize) -> BTreeMap<String, String> {
     let replicas = brokers.min(3);
     let in_sync = if replicas == 3 { 2 } else { 1 };
     let defaults = [
