@@ -122,6 +122,29 @@ fn verify_finds_the_replica_with_different_data() {
 }
 
 #[test]
+fn verify_compares_the_common_range_if_a_follower_starts_later() {
+    let cluster = cluster();
+    let verify = ["partition", "verify", "orders-0", "-o", "json"];
+    for (start, batches) in [(6, 0), (3, 2), (2, 2)] {
+        cluster.state().partition("orders", 0).starts.insert(3, start);
+        let ran = kr_on(&cluster, &verify);
+        assert_eq!(ran.code, 0, "{}", ran.page());
+        let item = &document(&ran)["items"][0];
+        assert_eq!(item["from_offset"], start);
+        assert_eq!(item["to_offset"], 6);
+        assert_eq!(item["batches"], batches);
+    }
+
+    let mut copy = cluster.state().partition("orders", 0).batches.clone();
+    copy.remove(1);
+    cluster.state().partition("orders", 0).copies.insert(2, copy);
+    assert_eq!(kr_on(&cluster, &verify).code, 3, "a batch of the common range is missing");
+
+    cluster.state().partition("orders", 0).starts.insert(3, 500);
+    assert_eq!(kr_on(&cluster, &verify).code, 1, "the follower starts after the end of the leader");
+}
+
+#[test]
 fn partitions_are_listed_and_described() {
     let cluster = cluster();
     let ran = kr_on(&cluster, &["partition", "list", "--leader", "1", "-o", "name"]);

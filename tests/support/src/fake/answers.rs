@@ -251,7 +251,7 @@ fn fetch(state: &mut FakeState, node: i32, version: i16, body: &Bytes) -> Option
                 Some(p) if p.leader != node && (!is_debugger || !p.replicas.contains(&node)) => {
                     (ErrorCode::NOT_LEADER_OR_FOLLOWER, None, 0, 0)
                 }
-                Some(p) if wanted.fetch_offset.0 < p.start || wanted.fetch_offset.0 > p.end() => {
+                Some(p) if wanted.fetch_offset.0 < p.start_on(node) || wanted.fetch_offset.0 > p.end() => {
                     (ErrorCode::OFFSET_OUT_OF_RANGE, None, p.start, p.end())
                 }
                 Some(p) => {
@@ -300,7 +300,9 @@ fn list_offsets(state: &mut FakeState, node: i32, request: &ListOffsetsRequest) 
                 None => answer.with_error_code(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0),
                 Some(p) if request.replica_id.0 == -2 && p.replicas.contains(&node) => {
                     let end = p.ends.get(&node).copied().unwrap_or_else(|| p.end());
-                    answer.with_offset(if wanted.timestamp == -2 { p.start } else { end }).with_timestamp(-1)
+                    answer
+                        .with_offset(if wanted.timestamp == -2 { p.start_on(node) } else { end })
+                        .with_timestamp(-1)
                 }
                 Some(p) if p.leader != node => answer.with_error_code(ErrorCode::NOT_LEADER_OR_FOLLOWER.0),
                 Some(p) if wanted.timestamp == -3 => {

@@ -77,6 +77,8 @@ pub struct FakePartition {
     pub isr: Vec<i32>,
     pub start: i64,
     pub batches: Vec<Bytes>,
+    /// Log start offsets of replicas that differ from `start`, by broker.
+    pub starts: BTreeMap<i32, i64>,
     /// Log end offsets of lagging replicas, by broker.
     pub ends: BTreeMap<i32, i64>,
     /// Logs of diverged replicas, by broker.
@@ -189,6 +191,11 @@ impl FakeState {
 }
 
 impl FakePartition {
+    /// Returns the log start offset of the replica on a broker.
+    pub fn start_on(&self, broker: i32) -> i64 {
+        self.starts.get(&broker).copied().unwrap_or(self.start)
+    }
+
     /// Ids and last sequences of producers.
     pub fn known_producers(&self) -> impl Iterator<Item = (i64, i32)> {
         self.producers.iter().map(|(id, (sequence, _))| (*id, *sequence))

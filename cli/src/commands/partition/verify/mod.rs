@@ -1,18 +1,19 @@
 //! `kr partition verify`: reads the logs of all replicas from their brokers and compares them.
 //!
-//! The comparison covers records that all replicas have committed, up to the lowest high watermark. Replicas of
-//! compacted topics are cleaned at different times, so their differences are reported but not an error.
+//! The comparison covers records that all replicas have committed, from the highest log start offset to the lowest high
+//! watermark. Replicas of compacted topics are cleaned at different times, so their differences are reported but not an error.
 
 mod compare;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{ConfigTarget, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
+use kr_client::admin::{ConfigTarget, OffsetSpec, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_collect::config_values;
 use kr_ops::cluster::unconfirmed::{self, UnconfirmedState};
 use kr_ops::topic::measure::{Ends, ReplicaBytes};
 use kr_text::size::human_bytes;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 
@@ -290,7 +291,25 @@ impl PartitionComparison {
     ) -> Result<(), kr_client::Error> {
         let mut at = self.from;
         while at < self.below {
-            let mut parts = self.parts(client, at).await?;
+            let mut parts = match self.parts(client, at).await {
+                Ok(parts) => parts,
+                Err(error) if error.code() == Some(ErrorCode::OFFSET_OUT_OF_RANGE) => {
+                    // Each replica deletes old records on its own, also during the comparison.
+                    let start = self.highest_log_start(client).await?;
+                    if start <= at || start > self.below {
+                        return Err(error);
+                    }
+                    at = start;
+                    *row = PartitionVerifyRow {
+                        from_offset: start.0,
+                        to_offset: start.0,
+                        ..self.row(row.compacted)
+                    };
+                    continue;
+                }
+                Err(error) => return Err(error),
+            };
+
             let Some(leader) = parts.remove(&self.leader.0) else { break };
             let ComparisonResult { next, batches, bytes, differences } = compare(&leader, &parts);
             row.batches += batches;
@@ -308,6 +327,18 @@ impl PartitionComparison {
             }
         }
         Ok(())
+    }
+
+    /// Returns the first offset that no replica has deleted.
+    async fn highest_log_start(&self, client: &Client) -> Result<Offset, kr_client::Error> {
+        let wanted = [(self.topic_partition.clone(), OffsetSpec::Earliest)];
+        let mut highest = Offset::ZERO;
+        for broker in self.followers.iter().chain([&self.leader]) {
+            for found in client.offsets_of_replica(*broker, &wanted).await.into_values() {
+                highest = highest.max(found?.offset.unwrap_or(Offset::ZERO));
+            }
+        }
+        Ok(highest)
     }
 
     /// Reads every replica at this offset, all at once. Returns the committed batches of each, by broker id.
