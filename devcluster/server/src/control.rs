@@ -7,6 +7,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use kr_log::Housekeeping;
+
 /// Interval at which a thread that waits for a channel checks if its node was killed.
 const KILL_POLL: Duration = Duration::from_millis(20);
 
@@ -23,11 +25,24 @@ pub(crate) enum Wanted {
 pub(crate) struct Control {
     wanted: Mutex<Wanted>,
     changed: Condvar,
+    /// Chores of the node while it runs. Other threads perform them, even during a pause.
+    housekeeping: Mutex<Option<Housekeeping>>,
 }
 
 impl Control {
     pub(crate) fn new() -> Self {
-        Self { wanted: Mutex::new(Wanted::Running), changed: Condvar::new() }
+        Self { wanted: Mutex::new(Wanted::Running), changed: Condvar::new(), housekeeping: Mutex::default() }
+    }
+
+    pub(crate) fn set_housekeeping(&self, housekeeping: Option<Housekeeping>) {
+        *self.housekeeping.lock().unwrap_or_else(PoisonError::into_inner) = housekeeping;
+    }
+
+    /// Performs the pending chores of the node, and waits for those that are running.
+    pub(crate) fn finish_chores(&self) {
+        if let Some(housekeeping) = &*self.housekeeping.lock().unwrap_or_else(PoisonError::into_inner) {
+            housekeeping.finish();
+        }
     }
 
     /// Requests a state. `Killed` is final.

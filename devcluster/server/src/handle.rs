@@ -61,19 +61,23 @@ pub(crate) enum NodeMessage<S> {
     Cleaned(CleaningToken, CleaningResult),
 }
 
-/// Keeps a node from changing its files. Dropping it lets the node continue.
+/// Keeps a node from changing its files, except the unfinished output of its cleaners. Dropping it lets the node continue.
 #[derive(Debug)]
 pub struct Freeze {
+    control: Arc<Control>,
     confirmation: Option<oneshot::Receiver<()>>,
     _end: std::sync::mpsc::Sender<()>,
 }
 
 impl Freeze {
-    /// Waits until the node has stopped between two events, or has ended.
+    /// Waits until the node has stopped between two events or has ended, and its chores are done.
     pub async fn confirmed(&mut self) {
         if let Some(confirmation) = self.confirmation.take() {
             let _ = confirmation.await;
         }
+
+        let control = self.control.clone();
+        let _ = tokio::task::spawn_blocking(move || control.finish_chores()).await;
     }
 }
 
@@ -114,7 +118,11 @@ impl<S> NodeHandle<S> {
         let (end, ended) = std::sync::mpsc::channel();
         let _ = self.sender.send(NodeMessage::Freeze(confirm, ended));
         // A paused node reads the message only when it is resumed.
-        Freeze { confirmation: (!self.is_paused()).then_some(confirmation), _end: end }
+        Freeze {
+            control: self.control.clone(),
+            confirmation: (!self.is_paused()).then_some(confirmation),
+            _end: end,
+        }
     }
 
     /// Returns true if the node is frozen.

@@ -120,7 +120,8 @@ fn run<C: Core>(
         }
     }
 
-    let housekeeping = core.housekeeping();
+    let control = mailbox.control.clone();
+    control.set_housekeeping(core.housekeeping());
     let node = NodeLoop {
         cleaners: CleanerThreads::new(mailbox.control.clone(), mailbox.sender.clone()),
         core,
@@ -150,9 +151,8 @@ fn run<C: Core>(
 
     // The sockets close first, so that a failover does not wait for a chore that is still running.
     drop(runtime);
-    if let Some(housekeeping) = housekeeping {
-        housekeeping.finish();
-    }
+    control.finish_chores();
+    control.set_housekeeping(None);
     ended.unwrap_or_else(|error| match error.try_into_panic() {
         Ok(panic) => Exit::Panicked(panics::describe(&*panic)),
         Err(_) => Exit::Killed,
@@ -264,9 +264,6 @@ impl<C: Core> NodeLoop<C> {
             // Sending fails if the caller has stopped waiting.
             NodeMessage::Status(answer) => drop(answer.send(self.core.status())),
             NodeMessage::Freeze(confirm, ended) => {
-                if let Some(housekeeping) = self.core.housekeeping() {
-                    housekeeping.finish();
-                }
                 let _ = confirm.send(());
                 self.mailbox.control.wait_until_closed(&ended);
             }

@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use kr_log::{
-    CleanerLimits, Cleaning, CleaningStep, CleanupPolicy, Disk, DiskFile, FileRange, Log, LogConfig, OpenLog,
-    Origin, Piece, RealDisk, TailCache,
+    Chore, CleanerLimits, Cleaning, CleaningStep, CleanupPolicy, Disk, DiskFile, FileRange, Housekeeping,
+    Log, LogConfig, OpenLog, Origin, Piece, RealDisk, TailCache,
 };
 use kr_node::{CleaningToken, ConnId, Event, FlushToken, Level, LinkDownReason, LinkId, Listener, Output};
 use kr_server::{Core, Exit, FlushPool, Limits, NodeHandle, NodeServer, ServerConfig};
@@ -33,6 +33,7 @@ struct Echo {
     waiting: Option<ConnId>,
     asker: Option<ConnId>,
     file: Option<Arc<dyn DiskFile>>,
+    housekeeping: Option<Housekeeping>,
 }
 
 impl Echo {
@@ -145,6 +146,10 @@ impl Core for Echo {
         self.deadline
     }
 
+    fn housekeeping(&self) -> Option<Housekeeping> {
+        self.housekeeping.clone()
+    }
+
     fn status(&self) -> Self::Status {
         (self.frames, self.seen.clone())
     }
@@ -161,6 +166,10 @@ fn start_with(limits: Limits, file: Option<Arc<dyn DiskFile>>) -> Running {
 }
 
 fn start_on(listener: Listener, limits: Limits, file: Option<Arc<dyn DiskFile>>) -> Running {
+    start_core(listener, limits, Echo { file, ..Echo::default() })
+}
+
+fn start_core(listener: Listener, limits: Limits, core: Echo) -> Running {
     kr_test_support::machine::raise_file_limit();
     let socket = TcpListener::bind(("127.0.0.1", 0)).expect("bind");
     let address = socket.local_addr().expect("address");
@@ -172,7 +181,7 @@ fn start_on(listener: Listener, limits: Limits, file: Option<Arc<dyn DiskFile>>)
         flush: FlushPool::default(),
         log: Box::new(move |_: Level, line: &str| drop(lines.send(line.to_owned()))),
     };
-    let handle = NodeServer::spawn(config, move |_| Ok(Echo { file, ..Echo::default() })).expect("a thread");
+    let handle = NodeServer::spawn(config, move |_| Ok(core)).expect("a thread");
     Running { handle, address, log }
 }
 
@@ -651,4 +660,24 @@ fn pieces_of_files_leave_in_their_place_however_slow_the_reader() {
     send(&mut reader, b"p");
     assert!(receive(&mut reader).is_err(), "what was announced is not there any more");
     node.until("its end", |(_, seen)| seen.iter().any(|seen| seen == "closed"));
+}
+
+#[test]
+fn freeze_finishes_the_chores_of_running_and_paused_nodes() {
+    for is_paused in [false, true] {
+        let housekeeping = Housekeeping::new(Arc::new(RealDisk::default()));
+        let core = Echo { housekeeping: Some(housekeeping.clone()), ..Echo::default() };
+        let node = start_core(Listener::Broker, Limits::default(), core);
+        // The answer shows that the node has started.
+        node.status();
+        if is_paused {
+            node.handle.pause();
+        }
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        housekeeping.defer(Chore::Remove(file.path().to_owned())).expect("queued");
+
+        wait(node.handle.freeze().confirmed());
+
+        assert!(!file.path().exists(), "paused: {is_paused}");
+    }
 }
