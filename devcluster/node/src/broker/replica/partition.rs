@@ -344,12 +344,16 @@ impl Partition {
         now: Now,
     ) -> bool {
         let high_watermark = self.high_watermark;
+        let log_start = self.durable_start();
         let Role::Leader(leader) = &mut self.role else { return false };
         let Some(progress) = leader.followers.get(id) else { return false };
         let caught_up =
             progress.log_end.is_some_and(|end| end >= high_watermark && end >= leader.epoch_start);
+        // As a leader, it would serve the records that were deleted while it was down.
+        let has_missed_trim = progress.log_start.is_some_and(|start| start < log_start);
         if leader.change.is_some()
             || self.assignment.isr.contains(&id)
+            || has_missed_trim
             || !caught_up
             || !progress.keeps_up(lag_max, now)
             || !eligible(id, progress.broker_epoch)

@@ -7,7 +7,8 @@ use kr_log::Disk;
 use kr_node::Event;
 use kr_wire::error_code::ErrorCode;
 
-use super::bench::Bench;
+use super::bench::{Bench, Delivery};
+use super::following::fetch;
 use super::in_sync::{TOPIC, partition, produce};
 use crate::answers::recreated_topics::{delete_request, trim_request};
 
@@ -65,4 +66,29 @@ fn node_that_missed_a_deletion_drops_the_log_and_its_checkpoints() {
 
     fill(&mut bench, 7);
     assert_eq!(offsets_after_crash(&mut bench), [(0, 7); 3]);
+}
+
+#[test]
+fn replica_that_missed_a_trim_saves_it_before_it_rejoins_the_isr() {
+    let mut bench = Bench::start();
+    let leader = fill(&mut bench, 5);
+    let follower = leader % 3 + 1;
+    bench.kill(follower);
+    bench.run_for(10 * SECOND);
+    bench.ask(leader, 2, &trim_request(TOPIC, 4));
+
+    // The leader gets only the fetch from before the follower has learned of the trim.
+    let mut fetches = 0;
+    bench.intercept(move |asked| {
+        let is_fetch = asked.from == follower && fetch(asked).is_some();
+        fetches += usize::from(is_fetch);
+        if is_fetch && fetches > 1 { Delivery::Lost } else { Delivery::Arrives }
+    });
+    bench.start_node(follower);
+    bench.run_for(SECOND);
+    assert_eq!(partition(&mut bench, leader).isr_nodes.len(), 2);
+
+    bench.intercept(|_| Delivery::Arrives);
+    bench.run_for(10 * SECOND);
+    assert_eq!(partition(&mut bench, leader).isr_nodes.len(), 3);
 }
