@@ -72,6 +72,12 @@ impl Offsets {
         self.groups.get(group)?.get(topic)?.get(&at)?.committed.as_ref()
     }
 
+    /// Returns the offset that a partition will have after all pending changes are replicated.
+    pub(crate) fn latest(&self, key: &OffsetKey) -> Option<&OffsetCommitValue> {
+        let slot = self.groups.get(&key.group)?.get(&key.topic)?.get(&key.partition)?;
+        slot.staged.back().map_or(&slot.committed, |(_, value)| value).as_ref()
+    }
+
     /// Returns the committed offsets of a group, ordered by topic and partition.
     pub(crate) fn of_group(
         &self,

@@ -362,6 +362,27 @@ fn offsets_of_deleted_topics_are_forgotten() {
     assert_eq!((rig.fetch("g", "t"), rig.fetch("g", "u")), (-1, 1));
 }
 
+#[test]
+fn missed_topic_deletion_removes_only_the_offsets_with_its_id() {
+    let mut rig = Rig::new();
+    let topics = [("deleted", 7), ("existing", 8), ("without-id", 0), ("recreated", 9)];
+    for (topic, id) in topics {
+        let mut commit = Commit::at(1).topic(topic);
+        commit.request.topics[0].topic_id = Uuid::from_u128(id);
+        rig.commit(commit);
+    }
+    rig.replicate();
+    let mut pending = Commit::at(2).topic("recreated");
+    pending.request.topics[0].topic_id = Uuid::from_u128(10);
+    rig.commit(pending);
+
+    rig.shard.forget_deleted_topics(|id| ![8, 10].contains(&id.0.as_u128()), rig.now);
+    rig.drain();
+    rig.replicate();
+
+    assert_eq!(topics.map(|(topic, _)| rig.fetch("g", topic)), [-1, 1, 1, 2]);
+}
+
 /// KIP-211.
 #[test]
 fn offsets_expire_a_week_after_the_last_member_left() {

@@ -93,6 +93,9 @@ impl CoordinatorDriver for GroupDriver<'_> {
     fn activate(&mut self, shard: &mut GroupShard) {
         shard.set_cluster_metadata(self.metadata_for_groups());
         shard.loaded(self.env.now);
+
+        let image = self.quorum.image();
+        shard.forget_deleted_topics(|topic| image.topic(topic).is_none(), self.env.now);
     }
 
     fn perform(&mut self, led: Leadership, output: Output) {
@@ -207,6 +210,7 @@ impl GroupDriver<'_> {
             self.groups.coordinators.setup.forget_cluster_metadata();
         }
         self.move_coordinators(delta);
+        self.retry_offset_deletions(delta);
         if delta.deleted.is_empty() {
             return;
         }
@@ -217,5 +221,17 @@ impl GroupDriver<'_> {
             .collect();
         let now = self.env.now;
         self.change_shards(|_: &GroupShard| true, |shard| shard.partitions_deleted(&deleted, now));
+    }
+
+    /// Deletes the offsets of deleted topics in the shards whose partitions have changed. An earlier attempt has failed
+    /// if the ISR was too small.
+    fn retry_offset_deletions(&mut self, delta: &Delta) {
+        let image = self.quorum.image();
+        let now = self.env.now;
+        for change in delta.partitions.iter().filter(|change| &*change.topic == GroupShard::TOPIC) {
+            self.change_shard(change.partition, |shard| {
+                shard.forget_deleted_topics(|topic| image.topic(topic).is_none(), now);
+            });
+        }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::TopicId;
 use kr_wire::messages::delete_groups_response::DeletableGroupResult;
 use kr_wire::messages::offset_delete_response::{OffsetDeleteResponsePartition, OffsetDeleteResponseTopic};
 use kr_wire::messages::{GroupId, OffsetDeleteRequest, OffsetDeleteResponse};
@@ -14,7 +15,7 @@ use crate::group::appends::Completion;
 use crate::group::offsets::OffsetKey;
 use crate::group::request::GroupResponse;
 use crate::group::shard::{GroupShard, TopicPartitions};
-use crate::shard::Token;
+use crate::shard::{Lifecycle, Token};
 
 impl GroupShard {
     /// Deletes offsets of topics that the group does not subscribe to (KIP-496).
@@ -78,6 +79,29 @@ impl GroupShard {
                 |key: &OffsetKey| topics.get(&*key.topic).is_some_and(|gone| gone.contains(&key.partition));
             let to_delete = self.offsets.keys_of_group(&group);
             let to_delete: Vec<_> = to_delete.into_iter().filter(is_gone).collect();
+            if !to_delete.is_empty() {
+                self.delete_offsets(to_delete, Completion::Nothing, now);
+            }
+        }
+    }
+
+    /// Deletes the offsets of topics that were deleted while the shard could not write, so that a new topic with the same
+    /// name does not inherit them. Offsets without a topic id stay.
+    pub fn forget_deleted_topics(&mut self, is_deleted: impl Fn(TopicId) -> bool, now: Now) {
+        if self.lifecycle != Lifecycle::Active {
+            return;
+        }
+
+        let groups: Vec<Arc<str>> = self.offsets.groups().into_iter().cloned().collect();
+        for group in groups {
+            // A tombstone would also discard the offset of an open transaction, which may be for the new topic.
+            let unstable = self.offsets.unstable(&group);
+            let mut to_delete = self.offsets.keys_of_group(&group);
+            to_delete.retain(|key| {
+                let topic_id = self.offsets.latest(key).and_then(|value| value.topic_id);
+                topic_id.is_some_and(&is_deleted) && !unstable.contains(key)
+            });
+
             if !to_delete.is_empty() {
                 self.delete_offsets(to_delete, Completion::Nothing, now);
             }
