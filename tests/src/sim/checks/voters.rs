@@ -93,7 +93,12 @@ impl Checks {
         if before.is_some_and(|before| !uses(before) && before != committed) {
             return Err("I25: changed the voters before the previous change was committed".to_owned());
         }
-        if status.role == Role::Leader && uses(committed) && !committed.contains(&node.replica_key()) {
+
+        // A node that was added and removed again above its high watermark may lead until that removal is committed.
+        let own = node.replica_key();
+        let mut later = self.voters.sets.iter().filter(|(end, _)| *end > status.high_watermark);
+        let is_added_later = later.any(|(_, set)| set.contains(&own));
+        if status.role == Role::Leader && uses(committed) && !committed.contains(&own) && !is_added_later {
             return Err(format!("I25: still leads the quorum in epoch {} after its removal", status.epoch));
         }
         Ok(())
