@@ -71,11 +71,15 @@ pub enum Mutant {
     RemovedLeaderCountsItself,
     /// A leader does not resign after its removal is committed.
     RemovedLeaderStays,
+    /// A starting broker opens logs for outdated metadata, and so deletes those of a recreated topic.
+    OpensLogsDuringReplay,
+    /// The checkpoint entries of a deleted topic apply to a new topic with the same name.
+    KeepsDeletedCheckpoints,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Self; 31] = [
+    pub const ALL: [Self; 33] = [
         Self::HighWatermarkIgnoresOwnEpoch,
         Self::TruncateToHighWatermark,
         Self::AlterPartitionIgnoresEpochs,
@@ -107,6 +111,8 @@ impl Mutant {
         Self::FetchesIgnoreDirectory,
         Self::RemovedLeaderCountsItself,
         Self::RemovedLeaderStays,
+        Self::OpensLogsDuringReplay,
+        Self::KeepsDeletedCheckpoints,
     ];
 
     /// Returns the name for the command line.
@@ -143,6 +149,8 @@ impl Mutant {
             Self::FetchesIgnoreDirectory => "fetches-ignore-directory",
             Self::RemovedLeaderCountsItself => "removed-leader-counts-itself",
             Self::RemovedLeaderStays => "removed-leader-stays",
+            Self::OpensLogsDuringReplay => "opens-logs-during-replay",
+            Self::KeepsDeletedCheckpoints => "keeps-deleted-checkpoints",
         }
     }
 
@@ -187,6 +195,8 @@ impl Mutant {
             Self::FetchesIgnoreDirectory => mutants.raft.fetches_ignore_directory = true,
             Self::RemovedLeaderCountsItself => mutants.raft.removed_leader_counts_itself = true,
             Self::RemovedLeaderStays => mutants.raft.removed_leader_stays = true,
+            Self::OpensLogsDuringReplay => mutants.opens_logs_during_replay = true,
+            Self::KeepsDeletedCheckpoints => mutants.keeps_deleted_checkpoints = true,
         }
     }
 

@@ -65,6 +65,11 @@ impl Developer {
         }
 
         let Some(&step) = self.steps.front() else { return };
+        // The coordinator must remove such an offset by itself. These steps would hide that it has not.
+        if matches!(step, Step::CommitOffset | Step::DeleteTopic) && has_offset_of_deleted_topic(ctx.checks) {
+            return;
+        }
+
         if let Step::Cause(outage) = step {
             ctx.agenda.after(0, Item::Outage(outage));
         }
@@ -156,10 +161,14 @@ impl Developer {
             return Some(format!("I13: the transactional id {SCRATCH} cannot be initialized"));
         }
 
-        let topic = checks.groups.scratch_commit.as_ref()?.topic_id?;
-        let is_deleted = checks.image().1.topic(topic).is_none();
-        is_deleted.then(|| format!("I14: group {SCRATCH} keeps the offset of a deleted topic"))
+        has_offset_of_deleted_topic(checks)
+            .then(|| format!("I14: group {SCRATCH} keeps the offset of a deleted topic"))
     }
+}
+
+fn has_offset_of_deleted_topic(checks: &Checks) -> bool {
+    let topic = checks.groups.scratch_commit.as_ref().and_then(|commit| commit.topic_id);
+    topic.is_some_and(|topic| checks.image().1.topic(topic).is_none())
 }
 
 impl Attempt {

@@ -58,6 +58,8 @@ pub(super) fn draw_topic_life(chance: &mut Chance) -> VecDeque<Step> {
     match chance.below(10) {
         0 | 1 => steps.extend([draw_restart(chance), Step::Produce]),
         2 | 3 => steps.push_back(Step::Cause(Outage::StopOne)),
+        // The group may have no coordinator when the topic is deleted.
+        4 => steps.extend([Step::CommitOffset, draw_restart(chance)]),
         _ => {}
     }
     steps.push_back(Step::DeleteTopic);
