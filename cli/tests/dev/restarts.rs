@@ -80,6 +80,25 @@ fn stopped_cluster_moves_with_its_data_if_its_ports_are_taken() {
 }
 
 #[test]
+fn killed_cluster_replicates_after_another_has_taken_its_ports() {
+    let user = User::new();
+    let port = lasting_port();
+    let first = user.item(&["dev", "up", "-d", "--port", &port, "--topic", "orders:6:3"]);
+    user.produce("orders", 0..10);
+    signal("-KILL", first["pid"].as_u64().expect("a process id"));
+    assert!(within(DEADLINE, || user.item(&words("dev list"))["state"] == "down"));
+
+    let other_user = User::new();
+    other_user.done(&["dev", "up", "-d", "--port", &port]);
+    user.done(&words("dev up -d --port 0"));
+
+    assert_eq!(node_fields(&user, "leading"), [2, 2, 2]);
+    user.produce("orders", 10..20);
+    assert!(within(DEADLINE, || node_fields(&user, "under_replicated") == [0, 0, 0]));
+    assert_eq!(user.consume("orders").len(), 20);
+}
+
+#[test]
 fn port_zero_keeps_ports_that_are_free() {
     let user = User::new();
     let first = user.item(&["dev", "up", "-d", "-n", "1", "--port", &lasting_port()]);

@@ -402,6 +402,7 @@ impl Node {
             if delta.configs.iter().any(|(kind, name)| *kind == ResourceType::Broker && is_own(name)) {
                 self.env.reconfigure_listeners(self.quorum.image());
             }
+            self.env.disconnect_moved_brokers(&self.quorum, &delta.brokers);
             self.with_broker(|broker| broker.publish(&delta));
             moved = true;
         }

@@ -64,6 +64,11 @@ impl Purpose {
         }
     }
 
+    /// Returns true if the connection goes to a broker listener instead of a controller listener.
+    fn is_to_broker(self) -> bool {
+        !matches!(self, Self::Raft(_) | Self::RaftFetch(_) | Self::Controller(_) | Self::Forward(_))
+    }
+
     /// Returns true if the connection is in permanent use. Its end is then a hint that the other node has failed. Other
     /// connections are closed after a long idle time.
     pub(crate) fn is_always_used(self) -> bool {
@@ -181,6 +186,8 @@ enum Stage {
 #[derive(Debug)]
 struct Link {
     id: LinkId,
+    host: String,
+    port: u16,
     stage: Stage,
     waiting: VecDeque<(Call, Mono)>,
     in_flight: VecDeque<InFlight>,
@@ -229,6 +236,8 @@ impl Links {
                 out.push_back(Output::Dial { link: id, host: address.0.to_owned(), port: address.1 });
                 entry.insert(Link {
                     id,
+                    host: address.0.to_owned(),
+                    port: address.1,
                     stage: Stage::Dialling,
                     waiting: VecDeque::new(),
                     in_flight: VecDeque::new(),
@@ -310,6 +319,22 @@ impl Links {
         let is_old = |purpose: &Purpose| matches!(purpose, Purpose::Controller(id) | Purpose::Forward(id) if *id != active);
         let old: Vec<LinkId> =
             self.links.iter().filter(|(purpose, _)| is_old(purpose)).map(|(_, link)| link.id).collect();
+        old.into_iter().flat_map(|id| self.close(id, CallFailure::Disconnected, out)).collect()
+    }
+
+    /// Closes the connections to earlier addresses of a broker, where another program may listen now. Their requests fail.
+    pub(crate) fn leave_old_addresses(
+        &mut self,
+        broker: NodeId,
+        address: (&str, u16),
+        out: &mut VecDeque<Output>,
+    ) -> Vec<Ended> {
+        let to_broker =
+            self.links.iter().filter(|(purpose, _)| purpose.is_to_broker() && purpose.peer() == broker);
+        let old: Vec<LinkId> = to_broker
+            .filter(|(_, link)| (link.host.as_str(), link.port) != address)
+            .map(|(_, link)| link.id)
+            .collect();
         old.into_iter().flat_map(|id| self.close(id, CallFailure::Disconnected, out)).collect()
     }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_wire::header::RequestHeader;
+use kr_wire::ids::NodeId;
 use kr_wire::message::{RequestKind, ResponseKind};
 
 use crate::access::principal::Principal;
@@ -57,6 +58,15 @@ impl Env {
         let call = Call { tag, body: CallBody::message(request), timeout: BROKER_TIMEOUT };
         self.call(purpose, (&endpoint.host, endpoint.port), call);
         true
+    }
+
+    /// Closes the connections to those of these brokers that have registered another address.
+    pub(crate) fn disconnect_moved_brokers(&mut self, quorum: &Quorum, brokers: &[NodeId]) {
+        for id in brokers {
+            let Some(endpoint) = quorum.image().broker(*id).and_then(node_endpoint) else { continue };
+            let ended = self.links.leave_old_addresses(*id, (&endpoint.host, endpoint.port), &mut self.out);
+            self.local_events.extend(ended.into_iter().map(LocalEvent::CallEnded));
+        }
     }
 
     /// Sends a request to a listener of this node.
