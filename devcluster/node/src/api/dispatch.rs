@@ -81,7 +81,8 @@ impl Node {
     /// Returns true for a Produce request to a partition whose directory cannot be created yet.
     fn awaits_directory(&self, conn: ConnId, frame: &Bytes) -> bool {
         let Some(broker) = &self.broker else { return false };
-        if !broker.replicas.is_removing_logs() {
+        // A starting broker keeps requests in its own queue. This one must not overtake them, and is checked later.
+        if !broker.answers_clients() || !broker.replicas.is_removing_logs() {
             return false;
         }
 
