@@ -77,6 +77,11 @@ impl History {
         steps
     }
 
+    /// Counts the controlled shutdowns of a broker.
+    pub(crate) fn controlled_shutdowns(&self, id: NodeId) -> usize {
+        self.steps_of(id).into_iter().filter(|step| *step == BrokerStep::ShuttingDown).count()
+    }
+
     /// Returns true if a broker is fenced after a controlled shutdown.
     pub(crate) fn is_shut_down(&self, id: NodeId) -> bool {
         self.shut_down.contains(&id)

@@ -20,15 +20,34 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     let cause = Cause::new(CauseKind::UnsteadyController, "quorum", title)
         .then("unless they were restarted, check the network and the disks of the controllers: `kr quorum replication`");
 
-    // In a rolling restart, each voter can be the leader when its turn comes.
-    let voters = facts.quorum.as_ref().map_or(0, |quorum| quorum.voters.len());
-    Some(if changes <= voters { cause.noted() } else { cause })
+    // In a rolling restart, each voter can be the leader when its turn comes. The metadata log shows further restarts of
+    // the voters that are also brokers.
+    let voters = facts.quorum.iter().flat_map(|quorum| &quorum.voters);
+    let restarts: usize = voters.map(|voter| facts.history.controlled_shutdowns(voter.id).max(1)).sum();
+    Some(if changes <= restarts { cause.noted() } else { cause })
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::checks::tests::healthy;
+    use crate::history::{BrokerEvent, BrokerStep};
+
+    #[test]
+    fn clean_restarts_explain_changes_but_crashes_do_not() {
+        for (stop, is_alarm) in [(BrokerStep::ShuttingDown, false), (BrokerStep::Fenced, true)] {
+            let mut facts = healthy();
+            let broker = facts.quorum.as_ref().unwrap().voters[0].id;
+            let restart =
+                [stop, BrokerStep::Unfenced].map(|step| BrokerEvent { broker, step, age: Duration::ZERO });
+            facts.history.broker_events = restart.repeat(5);
+            facts.history.controller_changes = 5;
+
+            assert_eq!(find(&facts).unwrap().is_alarm(), is_alarm, "{stop:?}");
+        }
+    }
 
     #[test]
     fn changes_that_one_rolling_restart_explains_are_no_alarm() {
