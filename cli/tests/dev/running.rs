@@ -95,3 +95,19 @@ fn concurrent_starts_create_one_cluster() {
     assert_eq!(started.count(), 1, "{outputs:?}");
     assert!(within(TIMEOUT, || user.item(&["dev", "status"])["state"] == "ready"));
 }
+
+#[test]
+fn fresh_start_with_an_impossible_topic_keeps_the_data() {
+    let user = User::new();
+    user.item(&["dev", "up", "-d", "-n", "1", "--port", "0"]);
+    user.item(&["dev", "down"]);
+    let cluster_id = || user.item(&["dev", "list"])["cluster_id"].clone();
+    let first = cluster_id();
+    let fresh = |topic| ["dev", "up", "-d", "-n", "1", "--port", "0", "--fresh", "--topic", topic];
+
+    let (code, message) = user.fails(&fresh("orders:1:2"));
+    assert_eq!((code, cluster_id()), (1, first.clone()), "{message}");
+
+    user.item(&fresh("orders:1:1"));
+    assert_ne!(cluster_id(), first);
+}

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use kr_kafka::topic_name;
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 use kr_node::{Listeners, Profile, Seed};
@@ -30,9 +31,9 @@ use crate::plan::running;
 use crate::plan::{self, NodePlan, PortRule};
 use crate::registry;
 use crate::secure::{self, TokenEndpoint};
-use crate::spec::Spec;
 use crate::spec::listen::addresses;
 use crate::spec::secure_mode::SecureMode;
+use crate::spec::{Spec, TopicSpec};
 use crate::state_file::{NodeState, State, StateError};
 use crate::traffic::Traffic;
 
@@ -99,10 +100,24 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
 fn check_before_wiping(spec: &Spec) -> Result<(), UpError> {
     let listeners = plan::listeners(spec, None)?;
     if spec.metadata.is_none() {
-        plan::plan(spec, None, None, &BTreeSet::new(), String::new())?;
+        let brokers = plan::plan(spec, None, None, &BTreeSet::new(), String::new())?.state.brokers().count();
+        spec.topics.iter().try_for_each(|topic| check_topic(topic, brokers))?;
     }
     if spec.secure.is_none() {
         check_stores(&listeners)?;
+    }
+    Ok(())
+}
+
+fn check_topic(topic: &TopicSpec, brokers: usize) -> Result<(), PlanError> {
+    let impossible = |reason| PlanError::Topic { name: topic.name.clone(), reason };
+    topic_name::check(&topic.name).map_err(|error| impossible(error.to_string()))?;
+
+    let replicas = topic.replication_factor.and_then(|factor| usize::try_from(factor).ok()).unwrap_or(1);
+    if replicas > brokers {
+        return Err(impossible(format!(
+            "{replicas} replicas need as many brokers, and the cluster has {brokers}"
+        )));
     }
     Ok(())
 }

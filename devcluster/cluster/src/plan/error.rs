@@ -16,6 +16,14 @@ pub enum PlanError {
         /// Maximum number.
         max: u32,
     },
+    /// The new cluster could not create a requested topic.
+    #[error("cannot create topic {name:?}: {reason}")]
+    Topic {
+        /// Name of the topic.
+        name: String,
+        /// Description of the problem.
+        reason: String,
+    },
     /// The number of brokers would decrease. Brokers hold data, so they are never removed this way.
     #[error("cluster \"{name}\" has {has} brokers; this number cannot be reduced to {wanted}")]
     Shrink {
@@ -135,8 +143,8 @@ pub enum PlanError {
 }
 
 impl PlanError {
-    /// Returns true if an option would be valid for a new cluster.
-    pub fn is_about_existing_cluster(&self) -> bool {
+    /// Returns true if an option would be valid for another cluster.
+    pub fn depends_on_cluster(&self) -> bool {
         matches!(
             self,
             Self::Shrink { .. }
@@ -147,6 +155,7 @@ impl PlanError {
                 | Self::SecureMode { .. }
                 | Self::Metadata { .. }
                 | Self::OnlyWhenNew { .. }
+                | Self::Topic { .. }
         )
     }
 
@@ -180,6 +189,7 @@ impl PlanError {
             }
             Self::WrongCertificateWithoutSecure => Some("add --secure, for example --secure tls"),
             Self::AdvertiseWithoutListen => Some("add --listen, for example --listen 0.0.0.0"),
+            Self::Topic { .. } => Some("correct --topic; no data was deleted"),
             Self::PortRange { .. } => Some("choose a lower --port, or --port 0 for any free ones"),
         }
     }
