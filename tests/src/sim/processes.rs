@@ -112,7 +112,10 @@ impl Simulation {
         machine.node = None;
         machine.deadline = None;
         machine.paused = None;
-        machine.dies_at = None;
+        // After a clean stop, the disk would still end the next process.
+        if machine.dies_at.take().is_some() {
+            machine.disk.crash(Crash::Process);
+        }
         machine.is_stopping = false;
         let conns = std::mem::take(&mut machine.conns);
         let links = std::mem::take(&mut machine.links);
