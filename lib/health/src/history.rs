@@ -77,9 +77,15 @@ impl History {
         steps
     }
 
-    /// Counts the controlled shutdowns of a broker.
-    pub(crate) fn controlled_shutdowns(&self, id: NodeId) -> usize {
-        self.steps_of(id).into_iter().filter(|step| *step == BrokerStep::ShuttingDown).count()
+    /// Returns the highest number of controlled shutdowns of one broker.
+    pub(crate) fn most_controlled_shutdowns(&self) -> usize {
+        let brokers: BTreeSet<NodeId> = self.broker_events.iter().map(|event| event.broker).collect();
+        let is_shutdown = |step: &BrokerStep| *step == BrokerStep::ShuttingDown;
+        brokers
+            .into_iter()
+            .map(|id| self.steps_of(id).into_iter().filter(is_shutdown).count())
+            .max()
+            .unwrap_or(0)
     }
 
     /// Returns true if a broker is fenced after a controlled shutdown.

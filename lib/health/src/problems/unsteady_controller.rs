@@ -20,11 +20,11 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     let cause = Cause::new(CauseKind::UnsteadyController, "quorum", title)
         .then("unless they were restarted, check the network and the disks of the controllers: `kr quorum replication`");
 
-    // In a rolling restart, each voter can be the leader when its turn comes. The metadata log shows further restarts of
-    // the voters that are also brokers.
-    let voters = facts.quorum.iter().flat_map(|quorum| &quorum.voters);
-    let restarts: usize = voters.map(|voter| facts.history.controlled_shutdowns(voter.id).max(1)).sum();
-    Some(if changes <= restarts { cause.noted() } else { cause })
+    // In a rolling restart, each voter can be the leader when its turn comes. The metadata log has the shutdowns of
+    // brokers only, so these stand for the restarts of the cluster.
+    let voters = facts.quorum.as_ref().map_or(0, |quorum| quorum.voters.len());
+    let restarts = facts.history.most_controlled_shutdowns().max(1);
+    Some(if changes <= voters * restarts { cause.noted() } else { cause })
 }
 
 #[cfg(test)]
