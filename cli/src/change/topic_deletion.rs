@@ -98,7 +98,7 @@ pub async fn run(args: &TopicDeletion, context: &mut Context) -> Result<Exit, Cl
         return context.show(&report);
     }
     let all: Vec<&Topic> = topics.iter().collect();
-    let mut found = usage_of_topics(&client, &all).await;
+    let mut found = usage_of_topics(&client, &context.workers(), &all).await;
     let with_usage = |topic: &Topic| (topic.clone(), found.get(&topic.name).cloned().unwrap_or_default());
     let reviewed =
         change::review(context, Change::DeleteTopics(topics.iter().map(with_usage).collect()).into()).await?;

@@ -8,6 +8,8 @@ use kr_client::options::Address;
 use kr_client::options::service::Service;
 use kr_connect::Connect;
 use kr_ops::error::Kind;
+use kr_ops::report::Failure;
+use kr_ops::topic::connectors::Workers;
 use kr_text::shell::{option, word};
 use tokio::time::timeout;
 
@@ -28,6 +30,15 @@ impl Context {
             self.connect = Connect::new(&self.service_options(Service::Connect)?)?;
         }
         Ok(self.connect.clone())
+    }
+
+    /// Like [`Context::connect`], for a command that goes on if the settings of the workers are unusable.
+    pub fn workers(&mut self) -> Workers {
+        match self.connect() {
+            Ok(Some(connect)) => Workers::Configured(connect),
+            Ok(None) => Workers::NotConfigured,
+            Err(error) => Workers::Unusable(Box::new(Failure::of_command(&error))),
+        }
     }
 
     /// Like [`Context::connect`], for a command that cannot work without workers.

@@ -47,10 +47,28 @@ fn only_topics_without_any_sign_of_use_are_unused() {
     for note in ["offsets of a group: read", "at their start: table", "no readers without a group"] {
         assert!(text(&output.stderr).contains(note), "{output:?}");
     }
-    assert_eq!(run(&user, "topic list --unused 50d -o name"), "emptied\nnever\n");
+    // The producer of `emptied` still shows its write of 40 days ago.
+    assert_eq!(run(&user, "topic list --unused 50d -o name"), "never\n");
 
     let read = user.item(&words("topic list read --usage"));
     assert!(read["groups"] == json!(["billing"]) && read["last_write_ms"].is_i64(), "{read}");
+}
+
+#[test]
+fn empty_topic_is_not_unused_if_it_is_compacted_or_may_have_been_written() {
+    let user = start("-n 1");
+    run(&user, "topic create offsets -C cleanup.policy=compact");
+    run(&user, "topic create expired idle -C retention.ms=7d");
+    run(&user, "topic create trimmed -C retention.ms=-1");
+    write(&user, "expired -T -6d -X enable.idempotence=false", "a\n");
+    write(&user, "trimmed", "a\n");
+    run(&user, "topic trim expired trimmed --to end --yes");
+
+    assert_eq!(run(&user, "topic list --unused 30d -o name"), "idle\n");
+    assert_eq!(run(&user, "topic list --unused 5d -o name"), "expired\nidle\n");
+
+    let review = user.kr(&words("topic delete trimmed --dry-run"));
+    assert!(text(&review.stderr).contains("is used by an active producer"), "{review:?}");
 }
 
 #[test]

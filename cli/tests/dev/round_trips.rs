@@ -146,6 +146,7 @@ fn search_for_unused_topics_takes_no_more_steps_for_many_topics() {
     let up = user.item(&words("dev up -d -n 1 --ephemeral --port 0 --topic orders:1"));
     let brokers = [up["bootstrap_servers"].as_str().unwrap()];
     user.done(&words("group create billing -t orders --to earliest"));
+    user.done(&words("topic create idle -p 1"));
     let fewest = || (0..3).filter_map(|_| steps("topic list --unused 30d", &brokers)).min().unwrap();
 
     let for_one = fewest();

@@ -16,6 +16,9 @@ use crate::config::Config;
 use crate::connector::{Connector, Expanded, Summary};
 use crate::rest::API;
 
+/// Path of all connectors with their configs and states (KIP-465).
+const EXPANDED_LIST: &str = "/connectors?expand=status&expand=info";
+
 /// Client of the workers of one Connect cluster. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Connect {
@@ -130,9 +133,24 @@ impl Connect {
 
     /// Lists all connectors by name, with one request.
     pub async fn list(&self) -> Result<Vec<Summary>, Error> {
-        let call = Call::get("/connectors?expand=status&expand=info".to_owned());
+        let call = Call::get(EXPANDED_LIST.to_owned());
         let listed: BTreeMap<String, Listed> = self.call(call, "list the connectors").await?;
         Ok(listed.into_iter().map(|(name, Listed(summary))| Summary { name, ..summary }).collect())
+    }
+
+    /// Like [`Connect::list`], with the keys of each config that mention topics, and their values.
+    pub async fn list_with_topic_settings(&self) -> Result<Vec<(Summary, BTreeMap<String, String>)>, Error> {
+        let listed: BTreeMap<String, Expanded> =
+            self.call(Call::get(EXPANDED_LIST.to_owned()), "list the connectors").await?;
+
+        let mut connectors = Vec::new();
+        for (name, expanded) in listed {
+            let connector = Connector::new(name, expanded);
+            let mut settings = connector.config.masked();
+            settings.retain(|key, _| key.to_ascii_lowercase().contains("topic"));
+            connectors.push((connector.summary(), settings));
+        }
+        Ok(connectors)
     }
 
     /// Returns a connector, or `None` if it does not exist.

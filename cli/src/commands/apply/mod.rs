@@ -20,6 +20,7 @@ use kr_ops::manifest::{Loaded, Object};
 use kr_ops::observer::warn_each;
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use kr_ops::send::validate;
+use kr_ops::topic::connectors::Workers;
 use kr_text::size::parse_bytes;
 
 use crate::change::Reviewed;
@@ -249,7 +250,10 @@ async fn validated_steps(
         Some(password) => Password::Known(password.clone()),
         None => Password::Deferred(planned.password_sources[user].clone()),
     };
-    let steps = intent::of(client, &all_batches, planned.throttle, &password, context).await?;
+    let deletes_topics = all_batches.iter().any(|batch| batch.stage == Stage::DeleteTopics);
+    let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
+    let inputs = intent::StepInputs { throttle: planned.throttle, password: &password, workers: &workers };
+    let steps = intent::of(client, &all_batches, inputs, context).await?;
 
     let (_, rejected) = results(&all_batches, &mut validate(client, &steps.changes).await?);
     planned.impossible.extend(rejected);

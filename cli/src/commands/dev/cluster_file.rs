@@ -22,6 +22,7 @@ use kr_ops::cluster_state::read_to_compare;
 use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
 use kr_ops::manifest::{Loaded, local_copy, password_variable};
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
+use kr_ops::topic::connectors::Workers;
 
 use super::clusters::{existing, remote};
 use super::down::wait_until_gone;
@@ -138,7 +139,9 @@ impl ClusterFiles {
             self.create_certificates(dir, state, context)?;
             let batches = batches(&client, &changes).await?;
             let password = |user: &str| Password::Known(self.passwords[user].clone());
-            let intent = intent::of(&client, &batches, None, &password, context).await?;
+            let inputs =
+                intent::StepInputs { throttle: None, password: &password, workers: &Workers::NotConfigured };
+            let intent = intent::of(&client, &batches, inputs, context).await?;
             let mut sent = crate::change::send_to_dev_cluster(context, &client, intent, self.is_new).await?;
             failures = located(results(&batches, &mut sent).1, &self.loaded);
         }

@@ -61,7 +61,7 @@ pub struct ListArgs {
     /// Also show the last write, and the groups that read each topic
     #[arg(long)]
     usage: bool,
-    /// Only show topics without a sign of use: no write in this time, such as 30d, and no group
+    /// Only show topics without a sign of use: no write in this time, such as 30d, no group and no connector
     #[arg(long, value_name = "DURATION", value_parser = parse_with_unit)]
     unused: Option<Duration>,
     /// Only show topics with config overrides, and list these
@@ -151,8 +151,9 @@ impl TopicRow {
             .iter()
             .map(|partition| reassignments.is_reassigning(&topic.name, partition).map(usize::from))
             .sum();
-        let activity = found.activities.as_ref().and_then(|all| all.topics.get(&topic.name));
-        let last_write = activity.map(|activity| activity.last_write).unwrap_or_default();
+        let activities = found.activities.as_ref();
+        let last_write =
+            activities.and_then(|all| all.last_writes.get(&topic.name).copied()).unwrap_or_default();
 
         Self {
             name: topic.name.clone(),
@@ -171,8 +172,8 @@ impl TopicRow {
             reassigning,
             last_write_ms: if let LastWrite::At(ms) = last_write { Some(ms) } else { None },
             written: (last_write != LastWrite::Unknown).then_some(last_write != LastWrite::Never),
-            groups: activity.map(|activity| activity.groups.clone()),
-            groups_complete: found.activities.as_ref().map(|all| all.unknown_groups.is_empty()),
+            groups: activities.map(|all| all.users.groups(&topic.name).to_vec()),
+            groups_complete: activities.map(|all| all.users.unknown_groups.is_empty()),
             last_write,
             shows: OptionalColumns {
                 usage: found.activities.is_some(),
@@ -288,14 +289,11 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     }
 
     let mut failures = Vec::new();
-    if args.usage || args.unused.is_some() || context.view.asks_for(USAGE_NAMES) {
+    if let Some(period) = args.unused {
+        found.activities = Some(unused::select(&client, &mut topics, period, &mut failures, context).await);
+    } else if args.usage || context.view.asks_for(USAGE_NAMES) {
         let activities = activities(&client, &topics).await?;
-        match args.unused {
-            Some(period) => {
-                failures = unused::select(&client, &mut topics, &activities, period, context).await
-            }
-            None => warn_of_unknown_use(&activities, context),
-        }
+        warn_of_unknown_use(&activities, context);
         found.activities = Some(activities);
     }
 
@@ -326,12 +324,12 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 }
 
 fn warn_of_unknown_use(activities: &Activities, context: &mut Context) {
-    if !activities.only_hides_groups
-        && let Some(failure) = activities.unknown_groups.first()
+    if !activities.users.only_hides_groups
+        && let Some(failure) = activities.users.unknown_groups.first()
     {
         context.warn(&format!("warning: other groups may read these topics too: {}", failure.message));
     }
-    if activities.topics.values().any(|activity| activity.last_write == LastWrite::Unsupported) {
+    if activities.last_writes.values().any(|last_write| *last_write == LastWrite::Unsupported) {
         context.warn("warning: the time of the last write needs Kafka 3.0; --unused works without it");
     }
 }

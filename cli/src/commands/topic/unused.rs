@@ -4,9 +4,9 @@
 
 use std::time::Duration;
 
-use jiff::Timestamp;
 use kr_client::cluster_view::Topic;
 use kr_ops::topic::activity::{self, Activities, LastWrite, Verdict};
+use kr_ops::topic::connectors::Workers;
 use kr_text::list::comma_separated;
 
 use crate::commands::prelude::*;
@@ -16,24 +16,25 @@ const NAMED_MAX: usize = 5;
 
 /// Keeps the topics that have no sign of use within a period, and prints why quiet ones were left out.
 ///
-/// Returns a failure for each reason why unused topics may be missing from the result.
+/// Returns their activity. Adds a failure for each reason why unused topics may be missing from the result.
 pub(super) async fn select(
     client: &Client,
     topics: &mut Vec<&Topic>,
-    activities: &Activities,
     period: Duration,
+    failures: &mut Vec<Failure>,
     context: &mut Context,
-) -> Vec<Failure> {
-    let period_ms = i64::try_from(period.as_millis()).unwrap_or(i64::MAX);
-    let since_ms = Timestamp::now().as_millisecond().saturating_sub(period_ms);
-    let verdicts = activity::judge(client, topics, activities, since_ms).await;
+) -> Activities {
+    let workers = context.workers();
+    let (verdicts, activities) = activity::judge(client, &workers, topics, period).await;
     let topics_with = |wanted: Verdict| -> Vec<&str> {
         verdicts.iter().filter(|(_, verdict)| **verdict == wanted).map(|(name, _)| name.as_str()).collect()
     };
 
     for (verdict, reason) in [
         (Verdict::Read, "has no write in that time, but offsets of a group"),
-        (Verdict::Table, "is compacted and has records, which applications may need at their start"),
+        (Verdict::UsedByConnector, "is used by a connector"),
+        (Verdict::Table, "is compacted, so applications may need it at their start"),
+        (Verdict::Emptied, "may have had records in that time, which are deleted by now"),
     ] {
         let names = topics_with(verdict);
         if !names.is_empty() {
@@ -41,7 +42,6 @@ pub(super) async fn select(
         }
     }
 
-    let mut failures = Vec::new();
     for (verdict, fact, hint) in [
         (
             Verdict::UnknownWrites,
@@ -63,37 +63,31 @@ pub(super) async fn select(
         }
     }
 
-    topics.retain(|topic| verdicts.get(&topic.name) == Some(&Verdict::Unused));
-    // A group whose offsets are unknown may read any topic, so none of them is certainly unused.
-    if !topics.is_empty() && !activities.unknown_groups.is_empty() {
-        context.warn(&format!(
-            "warning: {} not listed, because unknown groups may read them",
-            counted(topics.len(), "quiet topic")
-        ));
+    let unjudged = topics_with(Verdict::UnknownUsers).len();
+    if unjudged > 0 {
+        let users = &activities.users;
+        let reason = if users.unknown_groups.is_empty() { "connectors may use" } else { "groups may read" };
+        let quiet = counted(unjudged, "quiet topic");
+        context.warn(&format!("warning: {quiet} not listed, because unknown {reason} them"));
         context.warn("hint: `kr topic list --usage --sort-by last_write` shows what is known");
-        failures.extend(activities.unknown_groups.iter().cloned());
-        topics.clear();
+        failures.extend(users.unknown_groups.iter().chain(users.unknown_connectors()).cloned());
     }
 
-    note_limits(topics, activities, context);
-    failures
+    topics.retain(|topic| verdicts.get(&topic.name) == Some(&Verdict::Unused));
+    note_limits(topics, &activities, &workers, context);
+    activities
 }
 
-fn note_limits(topics: &[&Topic], activities: &Activities, context: &mut Context) {
+fn note_limits(topics: &[&Topic], activities: &Activities, workers: &Workers, context: &mut Context) {
     if topics.is_empty() {
         return;
     }
     context.note("no sign of use is no proof: Kafka knows no readers without a group, and producers choose their timestamps");
 
-    let has = |wanted: LastWrite| {
-        topics
-            .iter()
-            .any(|topic| activities.topics.get(&topic.name).is_some_and(|found| found.last_write == wanted))
-    };
-    if has(LastWrite::Deleted) {
-        context.note("a topic whose records were deleted may have been written in that time, if its retention is shorter");
+    if matches!(workers, Workers::NotConfigured) {
+        context.note("connectors were not checked: if you run Kafka Connect, add --connect-url URL");
     }
-    if has(LastWrite::Never) {
+    if topics.iter().any(|topic| activities.last_writes.get(&topic.name) == Some(&LastWrite::Never)) {
         context.note("a topic that was never written may be new");
     }
 }

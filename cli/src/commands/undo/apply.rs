@@ -8,6 +8,7 @@ use kr_client::journal::Outcome;
 use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
 use kr_connect::Connect;
 use kr_ops::send::Target;
+use kr_ops::topic::connectors::Workers;
 use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data_of};
 use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::value::RestoredValue;
@@ -145,8 +146,12 @@ async fn apply_to_cluster(
 
     let Leftovers { permanent: irreversible, replaced_topics } =
         leftovers::read(&client, entry, undo, context).await?;
-    let intent =
-        Intent { is_unsafe: args.anyway, ..intent::of_parts(&client, entry, &parts, context).await? };
+    let deletes_topics = parts.iter().any(|(part, _)| matches!(part, UndoData::DeleteTopics { .. }));
+    let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
+    let intent = Intent {
+        is_unsafe: args.anyway,
+        ..intent::of_parts(&client, &workers, entry, &parts, context).await?
+    };
     let copies_replicas = intent.changes.iter().any(|change| match change {
         Change::MoveReplicas(step) => step.moves.iter().any(|one| one.adding().next().is_some()),
         _ => false,

@@ -1,5 +1,6 @@
 //! `kr connect`, and connectors in the diagnosis, against a fake worker and a fake cluster.
 
+mod topic_users;
 mod worker;
 
 use std::fs;

@@ -16,16 +16,26 @@ use crate::manifest::{Manifest, Object};
 use crate::observer::Observer;
 use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan_cluster::describe_cluster;
+use crate::topic::connectors::Workers;
 use crate::topic::usage::existing_with_usage;
 use crate::topic_creation::{new_topic, nodes};
 
+/// Inputs that some steps need besides the planned changes.
+pub struct StepInputs<'a> {
+    /// Limit for moves of replicas, in bytes per second.
+    pub throttle: Option<u64>,
+    /// Source of the password of a user.
+    pub password: &'a dyn Fn(&str) -> Password,
+    /// Workers whose connectors may use the topics to delete.
+    pub workers: &'a Workers,
+}
+
 /// Returns the intent of the batches, with one step for each. Reads the cluster to plan moves and to find the usage of the
-/// topics to delete. `throttle` limits the moves, and `password` returns the password of a user.
+/// topics to delete.
 pub async fn of(
     client: &Client,
     batches: &[Batch],
-    throttle: Option<u64>,
-    password: &dyn Fn(&str) -> Password,
+    StepInputs { throttle, password, workers }: StepInputs<'_>,
     observer: &mut dyn Observer,
 ) -> Result<Intent, OpsError> {
     let objects: BTreeSet<Object> =
@@ -46,7 +56,7 @@ pub async fn of(
             Stage::DeleteTopics => {
                 let names: Vec<String> = batch.changes.iter().map(|change| change.object().name()).collect();
                 let names: Vec<&str> = names.iter().map(String::as_str).collect();
-                change::Change::DeleteTopics(existing_with_usage(client, &names).await?)
+                change::Change::DeleteTopics(existing_with_usage(client, workers, &names).await?)
             }
             _ => step(batch, password),
         });

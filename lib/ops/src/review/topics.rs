@@ -153,6 +153,11 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
         review.warn([Warning::advice(format!("deletes {} with {records}", counted(topics.len(), "topic")))]);
     }
     review.warn(losses);
+    review.warn(topics.iter().flat_map(|(topic, usage)| other_users(topic, usage)));
+    if let Some(reason) = topics.iter().find_map(|(_, usage)| usage.unknown_connectors.as_ref()) {
+        review.warn([Warning::advice(format!("unknown connectors may use the deleted topics: {reason}"))]);
+    }
+
     let internal = |(topic, _): &(Topic, TopicUsage)| {
         let owner = if topic.is_internal { "Kafka" } else { application_of(&topic.name)? };
         Some(format!(
@@ -195,6 +200,18 @@ fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
         text,
         format!("deletes {} up to {written}, read by [{}]", topic.name, usage.groups.join(", ")),
     ))
+}
+
+/// Returns warnings about the users that [`loss`] does not name: connectors, and the producers of an empty topic.
+fn other_users(topic: &Topic, usage: &TopicUsage) -> Vec<Warning> {
+    let mut users: Vec<String> =
+        usage.connectors.iter().map(|name| format!("connector \"{name}\"")).collect();
+    if usage.active_producers.is_some_and(|count| count > 0) && loss(topic, usage).is_none() {
+        users.push("an active producer".to_owned());
+    }
+
+    let warning = |user| Warning::predicted(format!("topic \"{}\" is used by {user}", topic.name));
+    users.into_iter().map(warning).collect()
 }
 
 fn lost_records(count: Option<i64>) -> String {

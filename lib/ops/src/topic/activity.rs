@@ -1,22 +1,26 @@
-//! Signs that topics are in use: their last write, and the groups that read them.
+//! Signs that topics are in use: their last write, and their users.
 //!
 //! Each kind of fact is requested for all topics at once. Kafka does not know readers without a group, so the result is never
 //! more than "no sign of use".
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use kr_client::admin::{ConfigTarget, FoundOffset, Listing, OffsetSpec, TopicPartition};
+use jiff::Timestamp;
+use kr_client::admin::{ConfigTarget, FoundOffset, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error};
 use kr_collect::config_values;
 use kr_wire::fetch::IsolationLevel;
 
+use super::connectors::Workers;
 use super::measure::{self, Ends};
-use super::readers::{groups_by_topic, readers};
+use super::users::{TopicUsers, only_groups, users_of_topics};
 use crate::error::OpsError;
-use crate::report::{Failure, hidden_failure};
+use crate::report::Failure;
 
 const CLEANUP_POLICY: &str = "cleanup.policy";
+const RETENTION_MS: &str = "retention.ms";
 
 /// Last write to a topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,72 +38,49 @@ pub enum LastWrite {
     Unknown,
 }
 
-/// Signs of use of one topic.
-#[derive(Clone, Debug, Default)]
-pub struct Activity {
-    /// Last write.
-    pub last_write: LastWrite,
-    /// Known groups that have offsets for it, or members that read it.
-    pub groups: Vec<String>,
-}
-
 /// Activity of topics.
 #[derive(Debug, Default)]
 pub struct Activities {
-    /// Activity by the name of the topic.
-    pub topics: BTreeMap<String, Activity>,
-    /// Reasons why other groups may read the topics too.
-    pub unknown_groups: Vec<Failure>,
-    /// True if the only reason is that groups may be hidden from this user, which the client notes as a gap.
-    pub only_hides_groups: bool,
+    /// Last write by the name of the topic.
+    pub last_writes: BTreeMap<String, LastWrite>,
+    /// Users of the topics.
+    pub users: TopicUsers,
 }
 
 /// Judgement of a topic for a period that ends now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It has a record from this period.
+    /// It has a record or a producer from this period.
     Written,
     /// It has none, but a group has offsets for it. Kafka does not tell when these were committed.
     Read,
-    /// It has none, but is a compacted table with records. Applications read those at their start, without a group.
+    /// A connector uses it.
+    UsedByConnector,
+    /// It is a compacted table. Applications read those at their start, without a group, and need them even if they are empty.
     Table,
+    /// Its records have been deleted, and may have been from this period.
+    Emptied,
     /// A partition cannot be read, or the records have no timestamps.
     UnknownWrites,
     /// It may be a table, because its cleanup policy cannot be read.
     UnknownPolicy,
+    /// Groups or connectors that cannot be read may use it.
+    UnknownUsers,
     /// There is no sign of use.
     Unused,
 }
 
-/// Requests the activity of topics.
+/// Requests the last writes and the groups of topics.
 pub async fn activities(client: &Client, topics: &[&Topic]) -> Result<Activities, OpsError> {
+    let (last_writes, users) = tokio::join!(last_writes(client, topics), only_groups(client, topics));
+    Ok(Activities { last_writes, users: users? })
+}
+
+async fn last_writes(client: &Client, topics: &[&Topic]) -> BTreeMap<String, LastWrite> {
     let partitions = measure::all_partitions(topics.iter().copied());
-    let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-    let (ends, newest, readers, hidden) = tokio::join!(
-        Ends::of(client, &partitions),
-        lookups(client, &partitions, OffsetSpec::MaxTimestamp),
-        readers(client, &names),
-        client.hidden(Listing::Groups),
-    );
-
-    let (readers, failed) = readers?;
-    let mut unknown_groups: Vec<Failure> =
-        failed.iter().map(|(target, error)| Failure::of(target, error)).collect();
-    unknown_groups.extend(hidden.as_ref().map(hidden_failure));
-
-    let mut groups = groups_by_topic(&readers);
-    let activity = |topic: &&Topic| {
-        let last_write = last_write(topic, &ends, &newest);
-        (
-            topic.name.clone(),
-            Activity { last_write, groups: groups.remove(topic.name.as_str()).unwrap_or_default() },
-        )
-    };
-    Ok(Activities {
-        topics: topics.iter().map(activity).collect(),
-        unknown_groups,
-        only_hides_groups: failed.is_empty() && hidden.is_some(),
-    })
+    let (ends, newest) =
+        tokio::join!(Ends::of(client, &partitions), lookups(client, &partitions, OffsetSpec::MaxTimestamp));
+    topics.iter().map(|topic| (topic.name.clone(), last_write(topic, &ends, &newest))).collect()
 }
 
 type Lookups = BTreeMap<TopicPartition, Result<FoundOffset, Error>>;
@@ -131,56 +112,72 @@ fn last_write(topic: &Topic, ends: &Ends, newest: &Lookups) -> LastWrite {
     highest.map_or(LastWrite::Unknown, LastWrite::At)
 }
 
-/// Judges topics for the period since a time, in milliseconds since 1970. Only the known groups count.
+/// Judges topics for a period that ends now. Returns the verdicts by name, and the activity that they are based on.
 pub async fn judge(
     client: &Client,
+    workers: &Workers,
     topics: &[&Topic],
-    activities: &Activities,
-    since_ms: i64,
-) -> BTreeMap<String, Verdict> {
-    let activity = |topic: &Topic| activities.topics.get(&topic.name).cloned().unwrap_or_default();
+    period: Duration,
+) -> (BTreeMap<String, Verdict>, Activities) {
+    let period_ms = i64::try_from(period.as_millis()).unwrap_or(i64::MAX);
+    let since_ms = Timestamp::now().as_millisecond().saturating_sub(period_ms);
+    let (last_writes, users) =
+        tokio::join!(last_writes(client, topics), Box::pin(users_of_topics(client, workers, topics, None)));
 
     // Older brokers can still search for a record after a time.
     let of_old_brokers =
-        topics.iter().copied().filter(|topic| activity(topic).last_write == LastWrite::Unsupported);
+        topics.iter().copied().filter(|topic| last_writes[&topic.name] == LastWrite::Unsupported);
     let searched = measure::all_partitions(of_old_brokers);
     let recent = lookups(client, &searched, OffsetSpec::Timestamp(since_ms)).await;
 
     let mut verdicts = BTreeMap::new();
-    let mut may_be_tables = Vec::new();
+    let mut quiet = Vec::new();
     for topic in topics {
-        let Activity { last_write, groups } = activity(topic);
-        let is_written = match last_write {
+        let name = &topic.name;
+        let has_recent_record = match last_writes[name] {
             LastWrite::At(ms) => Some(ms >= since_ms),
             LastWrite::Never | LastWrite::Deleted => Some(false),
             LastWrite::Unsupported => has_found_record(topic, &recent),
             LastWrite::Unknown => None,
         };
-        let verdict = match is_written {
+        let verdict = match has_recent_record {
             Some(true) => Verdict::Written,
-            _ if !groups.is_empty() => Verdict::Read,
-            Some(false) => Verdict::Unused,
+            _ if users.producers_since(name, since_ms).is_some_and(|count| count > 0) => Verdict::Written,
+            _ if !users.groups(name).is_empty() => Verdict::Read,
+            _ if !users.connectors(name).is_empty() => Verdict::UsedByConnector,
             None => Verdict::UnknownWrites,
+            Some(false) => {
+                quiet.push(name.clone());
+                continue;
+            }
         };
-
-        // A compacted topic with records can be in use without writes or groups: applications read it at their start.
-        if verdict == Verdict::Unused && !matches!(last_write, LastWrite::Never | LastWrite::Deleted) {
-            may_be_tables.push(topic.name.clone());
-        }
-        verdicts.insert(topic.name.clone(), verdict);
+        verdicts.insert(name.clone(), verdict);
     }
 
-    let targets = may_be_tables.iter().cloned().map(ConfigTarget::Topic);
-    let configs = config_values(client, targets, &[CLEANUP_POLICY]).await;
-    for name in may_be_tables {
-        let verdict = match configs.get(&name).and_then(|values| values.get(CLEANUP_POLICY)) {
-            Some(policy) if policy.contains("compact") => Verdict::Table,
-            Some(_) => Verdict::Unused,
+    let targets = quiet.iter().cloned().map(ConfigTarget::Topic);
+    let mut configs = config_values(client, targets, &[CLEANUP_POLICY, RETENTION_MS]).await;
+    let knows_all_users = users.unknown_groups.is_empty() && users.unknown_connectors().is_empty();
+    for name in quiet {
+        let configs = configs.remove(&name).unwrap_or_default();
+        // Retention leaves no trace of a write, and a trim leaves only its producer.
+        let would_show_write =
+            retains_for(&configs, period_ms) && users.producers_since(&name, since_ms).is_some();
+        let verdict = match configs.get(CLEANUP_POLICY) {
             None => Verdict::UnknownPolicy,
+            Some(policy) if policy.contains("compact") => Verdict::Table,
+            Some(_) if last_writes[&name] == LastWrite::Deleted && !would_show_write => Verdict::Emptied,
+            Some(_) if !knows_all_users => Verdict::UnknownUsers,
+            Some(_) => Verdict::Unused,
         };
         verdicts.insert(name, verdict);
     }
-    verdicts
+    (verdicts, Activities { last_writes, users })
+}
+
+/// Returns true if a topic is known to keep records for this long. A negative retention has no limit.
+fn retains_for(configs: &BTreeMap<String, String>, period_ms: i64) -> bool {
+    let retention_ms = configs.get(RETENTION_MS).and_then(|value| value.parse::<i64>().ok());
+    retention_ms.is_some_and(|ms| !(0..period_ms).contains(&ms))
 }
 
 /// Returns true if the search has found a record in a partition, or `None` if one that could have it did not answer.

@@ -1,6 +1,7 @@
 //! Topics: their selection, sizes, health and readers, and the data for deleting them.
 
 pub mod activity;
+pub mod connectors;
 pub mod deletion;
 pub mod health;
 pub mod internal;
@@ -12,3 +13,4 @@ pub mod readers;
 pub mod retention;
 pub mod temporary;
 pub mod usage;
+pub mod users;

@@ -1,29 +1,31 @@
-//! Usage of a topic that would be deleted: records, bytes, consumer groups, producers and time of the last write.
+//! Usage of a topic that would be deleted: records, bytes, consumer groups, producers, connectors and time of the last write.
 //!
 //! Data that is not permitted, not supported or not received in time is unknown, and does not prevent the deletion.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::Client;
-use kr_client::admin::{ActiveProducer, Listing, OffsetSpec, TopicPartition};
+use kr_client::admin::{Listing, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_text::count::counted;
 use kr_text::local_time::show_age;
 use kr_text::size::human_bytes;
 use kr_wire::fetch::IsolationLevel;
 
+use super::connectors::Workers;
 use super::lookup::existing_topics;
 use super::measure::{self, Ends, ReplicaBytes};
-use super::readers::{Reader, groups_by_topic, readers};
+use super::readers::{Reader, readers};
+use super::users::users_of_topics;
 use crate::error::OpsError;
 
 /// Maximum time for each request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Maximum time since the last write of an active producer.
-const ACTIVE_WITHIN: Duration = Duration::from_secs(300);
+const ACTIVE_WITHIN_MS: i64 = 300_000;
 
 /// Maximum number of groups in one line.
 const GROUPS_LISTED_MAX: usize = 5;
@@ -46,6 +48,10 @@ pub struct TopicUsage {
     pub last_write_ms: Option<i64>,
     /// Idempotent and transactional producers that wrote within the last five minutes.
     pub active_producers: Option<usize>,
+    /// Known connectors that use the topic.
+    pub connectors: Vec<String>,
+    /// Reason why other connectors may use it too.
+    pub unknown_connectors: Option<String>,
 }
 
 impl TopicUsage {
@@ -85,38 +91,30 @@ impl TopicUsage {
 /// Returns those of these topics that exist, each with its usage.
 pub async fn existing_with_usage(
     client: &Client,
+    workers: &Workers,
     names: &[&str],
 ) -> Result<Vec<(Topic, TopicUsage)>, OpsError> {
     let topics = existing_topics(client, names).await?;
-    let mut usage = usage_of_topics(client, &Vec::from_iter(topics.values())).await;
+    let mut usage = usage_of_topics(client, workers, &Vec::from_iter(topics.values())).await;
     Ok(topics.into_iter().map(|(name, topic)| (topic, usage.remove(&name).unwrap_or_default())).collect())
 }
 
 /// Returns the usage of each topic by name. The data of all topics is requested at once.
-pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<String, TopicUsage> {
+pub async fn usage_of_topics(
+    client: &Client,
+    workers: &Workers,
+    topics: &[&Topic],
+) -> BTreeMap<String, TopicUsage> {
     let partitions = measure::all_partitions(topics.iter().copied());
-    let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-    let all: BTreeSet<TopicPartition> = partitions.iter().cloned().collect();
-    let (ends, bytes, groups, writes, producers) = tokio::join!(
+    let (ends, bytes, users, writes) = tokio::join!(
         with_timeout(client, Ends::of(client, &partitions)),
         with_timeout(client, ReplicaBytes::of(client, topics)),
-        known_readers(client, &names),
+        Box::pin(users_of_topics(client, workers, topics, Some(client.patience(REQUEST_TIMEOUT)))),
         with_timeout(client, last_writes(client, &partitions)),
-        with_timeout(client, client.describe_producers(&all, None)),
     );
 
-    let (readers, knows_all_groups) = groups;
-    let groups = groups_by_topic(&readers);
-    let now_ms = Timestamp::now().as_millisecond();
+    let active_since_ms = Timestamp::now().as_millisecond() - ACTIVE_WITHIN_MS;
     let usage_of = |topic: &&Topic| {
-        // The number is unknown unless all partitions have answered.
-        let active = producers.as_ref().and_then(|producers| {
-            let partitions = measure::all_partitions([*topic]);
-            let known = partitions.iter().map(|partition| producers.get(partition)?.as_ref().ok());
-            let known = known.collect::<Option<Vec<_>>>()?;
-            Some(count_active(known.into_iter().flatten(), now_ms))
-        });
-
         let usage = TopicUsage {
             records: ends.as_ref().and_then(|ends| ends.records(topic)),
             written: ends.as_ref().and_then(|ends| {
@@ -126,10 +124,12 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
                     .sum()
             }),
             bytes: bytes.as_ref().and_then(|(bytes, _)| bytes.topic(topic).replicas),
-            groups: groups.get(topic.name.as_str()).cloned().unwrap_or_default(),
-            knows_all_groups,
+            groups: users.groups(&topic.name).to_vec(),
+            knows_all_groups: users.unknown_groups.is_empty(),
             last_write_ms: writes.as_ref().and_then(|writes| writes.get(&topic.name).copied()),
-            active_producers: active,
+            active_producers: users.producers_since(&topic.name, active_since_ms),
+            connectors: users.connectors(&topic.name),
+            unknown_connectors: users.unknown_connectors().first().map(|failure| failure.message.clone()),
         };
         (topic.name.clone(), usage)
     };
@@ -147,13 +147,6 @@ pub async fn known_readers(client: &Client, topics: &[&str]) -> (Vec<Reader>, bo
 
 async fn with_timeout<T>(client: &Client, question: impl Future<Output = T>) -> Option<T> {
     tokio::time::timeout(client.patience(REQUEST_TIMEOUT), question).await.ok()
-}
-
-/// Returns the number of producers that wrote recently.
-fn count_active<'a>(producers: impl Iterator<Item = &'a ActiveProducer>, now_ms: i64) -> usize {
-    let since = now_ms - i64::try_from(ACTIVE_WITHIN.as_millis()).unwrap_or(i64::MAX);
-    let is_active = |producer: &&ActiveProducer| producer.last_timestamp_ms.is_some_and(|ms| ms >= since);
-    producers.filter(is_active).map(|producer| producer.id).collect::<BTreeSet<_>>().len()
 }
 
 /// Returns the highest timestamp of each topic's records.
@@ -191,6 +184,7 @@ mod tests {
             knows_all_groups: true,
             last_write_ms: Some(990_000),
             active_producers: Some(2),
+            ..TopicUsage::default()
         };
         assert_eq!(
             usage.line(&topic, now),
@@ -199,20 +193,5 @@ mod tests {
         );
         let partly = TopicUsage { groups: vec!["g0".to_owned()], ..TopicUsage::default() };
         assert!(partly.line(&topic, now).contains("read by g0 and perhaps others"));
-    }
-
-    #[test]
-    fn each_active_producer_counts_once() {
-        let producer = |id, ms| ActiveProducer {
-            id,
-            epoch: 0,
-            last_sequence: None,
-            last_timestamp_ms: ms,
-            coordinator_epoch: None,
-            transaction_start: None,
-        };
-        let all =
-            [producer(1, Some(900_000)), producer(1, Some(950_000)), producer(2, Some(0)), producer(3, None)];
-        assert_eq!(count_active(all.iter(), 1_000_000), 1);
     }
 }

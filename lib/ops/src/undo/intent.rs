@@ -18,6 +18,7 @@ use crate::error::OpsError;
 use crate::observer::Observer;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::requested::{self, remaining_moves};
+use crate::topic::connectors::Workers;
 use crate::topic::usage::existing_with_usage;
 
 fn intent(entry: &JournalEntry, changes: Vec<Change>) -> Intent {
@@ -69,6 +70,7 @@ pub fn of_connectors(entry: &JournalEntry, steps: crate::connectors::ConnectorSt
 /// Returns the intent to undo these parts of a change.
 pub async fn of_parts(
     client: &Client,
+    workers: &Workers,
     entry: &JournalEntry,
     parts: &[(UndoData, UndoPlan)],
     observer: &mut dyn Observer,
@@ -81,7 +83,7 @@ pub async fn of_parts(
             }
             UndoData::DeleteTopics { topics, .. } => {
                 let names: Vec<&str> = topics.keys().map(String::as_str).collect();
-                changes.push(Change::DeleteTopics(existing_with_usage(client, &names).await?));
+                changes.push(Change::DeleteTopics(existing_with_usage(client, workers, &names).await?));
             }
             UndoData::CreateTopics { topics } => {
                 changes.push(Change::CreateTopics(topics.iter().map(new_topic).collect()))
