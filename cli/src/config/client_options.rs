@@ -148,7 +148,11 @@ pub(super) fn set_property(
         let name = property_file::shown_key(key, &value.value);
         return Ok(Some(format!("unknown client property \"{name}\"")));
     };
-    if !known.has_effect() {
+    // A command that supports such a property has already taken it from the command line.
+    if known.scope() == properties::Scope::CommandLine {
+        return Ok(Some(format!("ignoring client property \"{key}\"")));
+    }
+    if !known.has_effect() || known.role().is_some() {
         return Ok(None);
     }
 

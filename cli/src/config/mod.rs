@@ -596,8 +596,9 @@ impl Layers<'_> {
 
     /// Returns the client properties in environment variables such as `KR_CLIENT_ID`.
     fn properties_of_environment(&self) -> Vec<Property> {
-        let names = properties::known().flat_map(properties::Property::names);
-        names
+        properties::known()
+            .filter(|property| property.scope() != properties::Scope::CommandLine)
+            .flat_map(properties::Property::names)
             .filter(|name| *name != "bootstrap.servers")
             .filter_map(|name| {
                 let variable = variable_of_property(name);

@@ -206,6 +206,15 @@ fn change_beyond_max_blast_is_refused() {
 }
 
 #[test]
+fn import_keeps_tuning_but_not_the_group_or_weak_acknowledgements() {
+    let home = Home::new();
+    let file = home.file("app.properties", "bootstrap.servers=a:1\nacks=0\ngroup.id=billing\nlinger.ms=20\n");
+
+    let ran = home.run(&["context", "import", "java", &file.display().to_string(), "--name", "prod"]);
+    assert!(home.written().contains(r#"properties = { "linger.ms" = "20" }"#), "{}", ran.page());
+}
+
+#[test]
 fn import_does_not_copy_secrets() {
     let home = Home::new();
     let file = home.file(

@@ -4,24 +4,12 @@
 
 use std::time::Duration;
 
+use kr_client::options::properties::Role;
 use kr_records::console::{Formatter, Properties};
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
-use crate::inputs::record_options::console::{ConsoleProperties, PropertyNames};
-
-const NAMES: PropertyNames = PropertyNames {
-    from_any_source: &["session.timeout.ms", "max.poll.interval.ms"],
-    from_command_line: &[
-        "group.id",
-        "group.instance.id",
-        "group.protocol",
-        "partition.assignment.strategy",
-        "enable.auto.commit",
-        "auto.offset.reset",
-        "isolation.level",
-    ],
-};
+use crate::inputs::record_options::console::ConsoleProperties;
 
 /// Classes of `--formatter` for Kafka's internal topics, which `--decode` replaces.
 const INTERNAL_FORMATTERS: [&str; 4] = [
@@ -73,14 +61,14 @@ pub(in crate::commands) struct ConsoleSettings {
 
 /// Applies the properties and the options of other tools to the arguments.
 pub(super) fn apply(args: &mut ConsumeArgs, context: &mut Context) -> Result<(), CliError> {
-    let mut properties = ConsoleProperties::take_from(context, &NAMES);
+    let mut properties = ConsoleProperties::take_from(context, Role::Consumer);
     let habits = &mut args.habits;
     properties.set("--isolation-level", "isolation.level", habits.isolation_level.take());
     properties.set("--key-deserializer", "key.deserializer", habits.key_deserializer.take());
     properties.set("--value-deserializer", "value.deserializer", habits.value_deserializer.take());
 
     set_topics(args);
-    set_group(args, &mut properties)?;
+    set_group(args, &mut properties);
     set_range(args, &mut properties, context)?;
     set_layout(args, &mut properties, context)?;
     properties.finish(context)
@@ -96,42 +84,38 @@ fn set_topics(args: &mut ConsumeArgs) {
     args.names.extend(patterns);
 }
 
-/// Moves the properties of a consumer group into the arguments, and rejects those that `kr consume` cannot honor.
-fn set_group(args: &mut ConsumeArgs, properties: &mut ConsoleProperties) -> Result<(), CliError> {
-    if let Some(group) = properties.take("group.id") {
-        let selects_records = !args.partitions.is_empty()
-            || args.tail.is_some()
-            || args.per_partition.is_some()
-            || args.latest_per_key;
-        if selects_records || args.share.is_some() {
-            return Err(CliError::usage(
-                "group.id does not work with -p, --tail, --per-partition, --latest-per-key or --share",
-            )
-            .hint("leave out group.id to read without a group"));
-        }
+/// Moves the properties of a consumer group into the arguments, and warns of those that `kr consume` cannot honor.
+fn set_group(args: &mut ConsumeArgs, properties: &mut ConsoleProperties) {
+    let selects_records = !args.partitions.is_empty()
+        || args.tail.is_some()
+        || args.per_partition.is_some()
+        || args.latest_per_key;
+    if selects_records || args.share.is_some() {
+        let reason = "-p, --tail, --per-partition, --latest-per-key and --share use no consumer group";
+        properties.ignore("group.id", reason);
+    } else if let Some(group) = properties.take("group.id") {
         args.group.get_or_insert(group);
     }
 
     let commits = properties.switch("enable.auto.commit") == Some(true);
     let instance_id = properties.take("group.instance.id");
     let millis = |millis: u32| Duration::from_millis(millis.into());
-    args.console.session_timeout = properties.number("session.timeout.ms")?.map(millis);
-    args.console.rebalance_timeout = properties.number("max.poll.interval.ms")?.map(millis);
+    args.console.session_timeout = properties.tuning_number("session.timeout.ms").map(millis);
+    args.console.rebalance_timeout = properties.tuning_number("max.poll.interval.ms").map(millis);
 
     // Without a group, these properties have no effect in Kafka's console consumer either.
     let has_group = args.group.is_some();
     let accept_classic = |name: &str| (!has_group || name.eq_ignore_ascii_case("classic")).then_some(());
     let accept_range =
         |names: &str| (!has_group || names.to_ascii_lowercase().contains("range")).then_some(());
-    // These two are parsed only to reject other values.
-    properties.parsed("group.protocol", "classic", accept_classic)?;
-    properties.parsed("partition.assignment.strategy", "the range assignor", accept_range)?;
+    // These two are parsed only to warn of other values.
+    properties.tuning("group.protocol", "classic", accept_classic);
+    properties.tuning("partition.assignment.strategy", "the range assignor", accept_range);
 
     if has_group {
         args.commit |= commits;
         args.instance_id = args.instance_id.take().or(instance_id);
     }
-    Ok(())
 }
 
 /// Value of `auto.offset.reset`.

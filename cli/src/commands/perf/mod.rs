@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use kr_client::ProducerOptions;
 use kr_client::admin::NewTopic;
+use kr_client::options::properties::Role;
 use kr_client::produce::Acks;
 use kr_ops::change::GeneratedLoad;
 use kr_ops::topic::lookup::is_unknown;
@@ -138,7 +139,7 @@ impl PerfArgs {
     }
 
     fn producer_options(&self, context: &mut Context) -> Result<ProducerOptions, CliError> {
-        let mut properties = ConsoleProperties::take_from(context, &producer::PROPERTIES);
+        let mut properties = ConsoleProperties::take_from(context, Role::Producer);
         let choices =
             ProducerChoices { acks: self.acks, compression: self.compression, ..ProducerChoices::default() };
         let options = producer::options(choices, &mut properties, context.global.timeout)?;

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use kr_client::options::properties::Role;
 use kr_records::console::{LineSyntax, Properties};
 use kr_records::number::NumberType;
 use kr_records::schemas::RecordField;
@@ -29,7 +30,7 @@ pub(super) struct HabitArgs {
 
 /// Applies the properties to the arguments.
 pub(super) fn apply(args: &mut ProduceArgs, context: &mut Context) -> Result<(), CliError> {
-    let mut properties = ConsoleProperties::take_from(context, &producer::PROPERTIES);
+    let mut properties = ConsoleProperties::take_from(context, Role::Producer);
     args.line_syntax = line_syntax(args, &mut properties)?;
     set_serializers(args, &mut properties)?;
     set_transaction(args, &mut properties)?;

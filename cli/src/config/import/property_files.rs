@@ -18,7 +18,7 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
 
     let mut ignored = Vec::new();
     for (key, value) in pairs {
-        let has_effect = properties::find(&key).is_some_and(properties::Property::has_effect);
+        let has_effect = properties::find(&key).is_some_and(|known| known.has_effect_in_file(&value));
         let is_plain_secret = secrets::is_literal(&key, &value);
         if matches!(key.as_str(), "bootstrap.servers" | "metadata.broker.list") {
             imported.servers = split(&base.absolute(&key, &value));

@@ -5,7 +5,7 @@
 
 use std::str::FromStr;
 
-use kr_client::options::properties as client_properties;
+use kr_client::options::properties::{Role, Scope, find};
 use kr_records::console::{Formatter, LineSyntax, Properties};
 use kr_text::spelling::nearest;
 
@@ -30,15 +30,6 @@ const OF_RECORDS: [&str; 13] = [
     "use.",
 ];
 
-/// Names of the properties of one command.
-pub struct PropertyNames {
-    /// Those that also apply in a context or a file of client properties.
-    pub from_any_source: &'static [&'static str],
-    /// Those that apply only on the command line. A file that an application shares must not make `kr` join its group,
-    /// or fence its producer.
-    pub from_command_line: &'static [&'static str],
-}
-
 /// Properties that a command has not used yet, in increasing order of precedence.
 pub struct ConsoleProperties {
     unused: Vec<(String, SourcedValue<String>)>,
@@ -46,18 +37,31 @@ pub struct ConsoleProperties {
     supported: Vec<String>,
     /// Error for the first switch that is neither true nor false.
     invalid: Option<CliError>,
+    /// Warnings about values that are ignored.
+    warnings: Vec<String>,
 }
 
 impl ConsoleProperties {
-    /// Moves the properties of a command out of the configuration.
-    pub fn take_from(context: &mut Context, names: &PropertyNames) -> Self {
-        let is_wanted = |key: &str, source: &ValueSource| {
-            let is_about_records = OF_RECORDS.iter().any(|start| key.starts_with(start));
-            let is_of_console = is_about_records || names.from_command_line.contains(&key);
-            let is_typed = matches!(source, ValueSource::Flag(_)) && client_properties::find(key).is_none();
-            names.from_any_source.contains(&key) || is_of_console && is_typed
-        };
-        Self { unused: context.config.take_properties(is_wanted), supported: Vec::new(), invalid: None }
+    /// Moves the properties of a producer or a consumer out of the configuration.
+    pub fn take_from(context: &mut Context, role: Role) -> Self {
+        let taken = context.config.take_properties(|key, source| match find(key) {
+            Some(known) => {
+                known.role() == Some(role) && (is_typed(source) || known.scope() != Scope::CommandLine)
+            }
+            None => is_typed(source) && OF_RECORDS.iter().any(|start| key.starts_with(start)),
+        });
+
+        let mut properties =
+            Self { unused: Vec::new(), supported: Vec::new(), invalid: None, warnings: Vec::new() };
+        for (key, sourced) in taken {
+            let is_in_file = matches!(sourced.source, ValueSource::File(_));
+            if is_in_file && find(&key).is_some_and(|known| !known.has_effect_in_file(&sourced.value)) {
+                properties.warn(&key, &sourced, "a client file cannot weaken this setting, but -X can");
+            } else {
+                properties.unused.push((key, sourced));
+            }
+        }
+        properties
     }
 
     /// Returns true if one of these properties is set and not used yet.
@@ -72,18 +76,49 @@ impl ConsoleProperties {
     }
 
     /// Takes a property, and converts it with `parse`. `expected` describes the valid values.
+    ///
+    /// An invalid value is an error on the command line. Elsewhere it may be meant for another client, and gets a warning.
     pub fn parsed<T>(
         &mut self,
         key: &str,
         expected: &str,
         parse: impl Fn(&str) -> Option<T>,
     ) -> Result<Option<T>, CliError> {
-        let Some(SourcedValue { value, source }) = self.take_sourced(key) else { return Ok(None) };
-        match parse(value.trim()) {
-            Some(parsed) => Ok(Some(parsed)),
-            None => Err(CliError::usage(format!("{key}={value} is not supported: use {expected}"))
-                .hint(format!("set by {source}"))),
+        let last = self.unused.iter().rfind(|(name, _)| is_name_of(name, key));
+        if let Some((name, SourcedValue { value, source })) = last
+            && is_typed(source)
+            && parse(value.trim()).is_none()
+        {
+            let error = CliError::usage(format!("{name}={value} is not supported: use {expected}"));
+            return Err(error.hint(format!("set by {source}")));
         }
+        Ok(self.tuning(key, expected, parse))
+    }
+
+    /// Like [`Self::parsed`], for a property that cannot change the records. An invalid value only gets a warning.
+    pub fn tuning<T>(&mut self, key: &str, expected: &str, parse: impl Fn(&str) -> Option<T>) -> Option<T> {
+        let (name, sourced) = self.take_sourced(key)?;
+        let parsed = parse(sourced.value.trim());
+        if parsed.is_none() {
+            self.warn(&name, &sourced, &format!("use {expected}"));
+        }
+        parsed
+    }
+
+    /// Like [`Self::tuning`], for a whole number.
+    pub fn tuning_number<T: FromStr>(&mut self, key: &str) -> Option<T> {
+        self.tuning(key, "a whole number", |text| text.parse().ok())
+    }
+
+    /// Drops a property with a warning, if it is set.
+    pub fn ignore(&mut self, key: &str, reason: &str) {
+        if let Some((name, sourced)) = self.take_sourced(key) {
+            self.warn(&name, &sourced, reason);
+        }
+    }
+
+    fn warn(&mut self, key: &str, SourcedValue { value, source }: &SourcedValue<String>, reason: &str) {
+        self.warnings.push(format!("warning: ignoring {key}={value}, set by {source}: {reason}"));
     }
 
     /// Takes a property that is a whole number.
@@ -96,6 +131,10 @@ impl ConsoleProperties {
     pub fn finish(self, context: &mut Context) -> Result<(), CliError> {
         if let Some(error) = self.invalid {
             return Err(error);
+        }
+
+        for warning in &self.warnings {
+            context.note(warning);
         }
         for (key, _) in &self.unused {
             if LineSyntax::PROPERTIES.contains(&key.as_str()) {
@@ -124,15 +163,25 @@ impl ConsoleProperties {
         }
     }
 
-    fn take_sourced(&mut self, key: &str) -> Option<SourcedValue<String>> {
+    /// Takes the value with the highest precedence, and the name under which it was set.
+    fn take_sourced(&mut self, key: &str) -> Option<(String, SourcedValue<String>)> {
         self.supported.push(key.to_owned());
-        self.unused.extract_if(.., |(name, _)| name == key).last().map(|(_, value)| value)
+        self.unused.extract_if(.., |(name, _)| is_name_of(name, key)).last()
     }
+}
+
+fn is_typed(source: &ValueSource) -> bool {
+    matches!(source, ValueSource::Flag(_))
+}
+
+/// Returns true if `name` is `key`, or its name in librdkafka.
+fn is_name_of(name: &str, key: &str) -> bool {
+    find(name).map_or(name, |known| known.name) == key
 }
 
 impl Properties for ConsoleProperties {
     fn take(&mut self, key: &str) -> Option<String> {
-        self.take_sourced(key).map(|sourced| sourced.value)
+        self.take_sourced(key).map(|(_, sourced)| sourced.value)
     }
 
     /// Unlike Kafka, this does not take a mistyped value for false.

@@ -8,32 +8,12 @@ use kr_client::produce::Acks;
 use kr_records::console::Properties;
 
 use super::compression::Compression;
-use super::console::{ConsoleProperties, PropertyNames};
+use super::console::ConsoleProperties;
 use super::partitioner::PartitionerArg;
 use crate::error::CliError;
 
-/// Properties of a producer.
-pub const PROPERTIES: PropertyNames = PropertyNames {
-    from_any_source: &[
-        "acks",
-        "request.required.acks",
-        "compression.type",
-        "compression.codec",
-        "batch.size",
-        "linger.ms",
-        "queue.buffering.max.ms",
-    ],
-    from_command_line: &[
-        "enable.idempotence",
-        "max.in.flight.requests.per.connection",
-        "buffer.memory",
-        "delivery.timeout.ms",
-        "message.timeout.ms",
-        "transactional.id",
-        "transaction.timeout.ms",
-        "partitioner",
-    ],
-};
+/// Longest time that Kafka's clients accept, almost 25 days. It stands for librdkafka's "no limit".
+const LONGEST_TIME: Duration = Duration::from_millis(i32::MAX as u64);
 
 /// Time that a batch waits for more records (`linger.ms`); the default of Kafka since 4.0 (KIP-1030). At the end of
 /// the input, batches are sent immediately.
@@ -83,8 +63,8 @@ pub fn options(
     properties: &mut ConsoleProperties,
     timeout: Option<Duration>,
 ) -> Result<ProducerOptions, CliError> {
-    let acks = choice(properties, ["acks", "request.required.acks"], "all, 1 or 0")?;
-    // A transaction needs all replicas, whatever a shared file says.
+    let acks = choice(properties, "acks", "all, 1 or 0")?;
+    // A transaction needs all replicas, whatever the properties say.
     let acks =
         if choices.is_transactional { Acks::All } else { choices.acks.or(acks).unwrap_or_default().acks() };
     let idempotent = match properties.switch("enable.idempotence") {
@@ -98,10 +78,11 @@ pub fn options(
     };
 
     let codecs = "none, gzip, snappy, lz4 or zstd";
-    let compression = choice(properties, ["compression.type", "compression.codec"], codecs)?;
+    let compression = choice(properties, "compression.type", codecs)?;
     let partitioner = partitioner(properties)?;
-    let linger = millis(properties, ["linger.ms", "queue.buffering.max.ms"])?;
-    let delivery_timeout = millis(properties, ["delivery.timeout.ms", "message.timeout.ms"])?;
+    let linger = millis(properties, "linger.ms");
+    let delivery_timeout = millis(properties, "delivery.timeout.ms")
+        .map(|limit| if limit.is_zero() { LONGEST_TIME } else { limit });
 
     let defaults = ProducerOptions::default();
     let parse_in_flight =
@@ -111,33 +92,28 @@ pub fn options(
         idempotent,
         partitioner: choices.partitioner.or(partitioner).unwrap_or_default().into(),
         codec: choices.compression.or(compression).unwrap_or_default().codec(),
-        batch_max_bytes: properties.number("batch.size")?.unwrap_or(defaults.batch_max_bytes),
+        batch_max_bytes: properties.tuning_number("batch.size").unwrap_or(defaults.batch_max_bytes),
         linger: linger.unwrap_or(LINGER),
         in_flight_max: properties
-            .parsed("max.in.flight.requests.per.connection", "a number from 1 to 5", parse_in_flight)?
+            .tuning("max.in.flight.requests.per.connection", "a number from 1 to 5", parse_in_flight)
             .unwrap_or(defaults.in_flight_max),
-        buffer_bytes: properties.number("buffer.memory")?.unwrap_or(defaults.buffer_bytes),
+        buffer_bytes: properties.tuning_number("buffer.memory").unwrap_or(defaults.buffer_bytes),
         delivery_timeout: timeout.or(delivery_timeout).unwrap_or(defaults.delivery_timeout),
     })
 }
 
-/// Takes a choice by its names in Java and in librdkafka.
 fn choice<T: ValueEnum>(
     properties: &mut ConsoleProperties,
-    [java, librdkafka]: [&str; 2],
+    key: &str,
     expected: &str,
 ) -> Result<Option<T>, CliError> {
-    let parse = |text: &str| T::from_str(text, true).ok();
-    Ok(properties.parsed(java, expected, parse)?.or(properties.parsed(librdkafka, expected, parse)?))
+    properties.parsed(key, expected, |text| T::from_str(text, true).ok())
 }
 
-/// Takes a duration by its names in Java and in librdkafka.
-fn millis(
-    properties: &mut ConsoleProperties,
-    [java, librdkafka]: [&str; 2],
-) -> Result<Option<Duration>, CliError> {
-    let millis: Option<u32> = properties.number(java)?.or(properties.number(librdkafka)?);
-    Ok(millis.map(|millis| Duration::from_millis(millis.into())))
+/// Takes a duration in milliseconds, which may have a fraction in librdkafka.
+fn millis(properties: &mut ConsoleProperties, key: &str) -> Option<Duration> {
+    let parse = |text: &str| Duration::try_from_secs_f64(text.parse::<f64>().ok()? / 1000.0).ok();
+    Some(properties.tuning(key, "a number of milliseconds", parse)?.min(LONGEST_TIME))
 }
 
 fn partitioner(properties: &mut ConsoleProperties) -> Result<Option<PartitionerArg>, CliError> {

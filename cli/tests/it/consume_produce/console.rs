@@ -24,6 +24,7 @@ fn properties_of_the_producer_take_effect() {
         ("-X parse.key=true -X parse.headers=true -X null.marker=N", "a:1\tk\tN", "a=1|k|NULL|none"),
         ("--producer-property compression.type=gzip --producer-property acks=1", "v", "|NULL|v|gzip"),
         ("-X compression.codec=lz4 -X linger.ms=0 -X batch.size=0 -X buffer.memory=1", "v", "|NULL|v|lz4"),
+        ("-X linger.ms=0.5 -X message.timeout.ms=0", "v", "|NULL|v|none"),
         ("-H a:1 -H b:c=2", "v", ",a=1,b:c=2|NULL|v|none"),
         ("-X compression.type=gzip -z zstd", "v", "|NULL|v|zstd"),
         ("--compression-codec snappy --request-required-acks -1 --sync", "v", "|NULL|v|snappy"),
@@ -61,7 +62,13 @@ fn property_that_cannot_take_effect_fails_before_anything_is_written() {
 
 #[test]
 fn property_that_cannot_change_the_records_only_gets_a_warning() {
-    for property in ["print.key=true", "queue.buffering.max.kbytes=10"] {
+    for property in [
+        "print.key=true",
+        "queue.buffering.max.kbytes=10",
+        "max.in.flight.requests.per.connection=10",
+        "linger.ms=-1",
+        "group.id=g",
+    ] {
         let cluster = cluster();
         let ran = run(&cluster, "v", &format!("produce u -X {property}"));
         assert!(ran.code == 0 && ran.stderr.starts_with("warning"), "{}", ran.page());
@@ -126,4 +133,48 @@ fn file_of_an_application_does_not_select_its_group() {
         run(&cluster, "", &format!("consume t -b {servers} --consumer.config {}", file.path().display()));
     assert_eq!(ran.stdout, "one\ntwo\nthree\n");
     assert!(ran.stderr.contains("group.id") && cluster.state().groups.is_empty(), "{}", ran.page());
+}
+
+#[test]
+fn group_property_that_cannot_be_honored_only_gets_a_warning() {
+    for options in [
+        "-p 0 -X group.id=g",
+        "--tail 3 -X group.id=g",
+        "-g g -X partition.assignment.strategy=cooperative-sticky",
+        "-g g -X group.protocol=consumer",
+    ] {
+        let ran = run(&cluster(), "", &format!("consume t {options}"));
+        assert!(ran.code == 0 && ran.stderr.contains("warning: ignoring"), "{}", ran.page());
+        assert_eq!(ran.stdout, "one\ntwo\nthree\n", "{options}");
+    }
+}
+
+fn run_with_file(properties: &str, line: &str) -> Ran {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, properties).unwrap();
+
+    let cluster = cluster();
+    let servers = cluster.bootstrap().join(",");
+    run(&cluster, "v", &format!("{line} -b {servers} --command-config {}", file.path().display()))
+}
+
+#[test]
+fn file_of_an_application_neither_weakens_nor_stops_the_producer() {
+    for property in ["acks=0", "acks=1", "request.required.acks=0", "acks=${ACKS}", "compression.type="] {
+        // Idempotence is refused with anything but acks=all.
+        let ran = run_with_file(property, "produce u -X enable.idempotence=true");
+        assert!(ran.code == 0 && ran.stderr.contains(&format!("ignoring {property},")), "{}", ran.page());
+    }
+
+    let ran = run_with_file("acks=all", "produce u -X enable.idempotence=true -X request.required.acks=1");
+    assert!(ran.stderr.contains("needs acks=all"), "{}", ran.page());
+}
+
+#[test]
+fn all_commands_know_the_properties_that_a_file_may_set() {
+    for line in ["produce u", "consume t", "topic list"] {
+        let ran =
+            run_with_file("acks=all\nlinger.ms=0.5\ncompression.type=lz4\nsession.timeout.ms=45000", line);
+        assert!(ran.code == 0 && !ran.stderr.contains("warning"), "{line}: {}", ran.page());
+    }
 }

@@ -5,6 +5,7 @@
 //! instead.
 
 mod connect;
+mod records;
 mod registry;
 
 use std::path::PathBuf;
@@ -12,6 +13,7 @@ use std::time::Duration;
 
 use kr_kafka::listener::SecurityProtocol;
 
+pub use self::records::{Role, Scope};
 use super::security::{Algorithm, LoginHandler, Material, MaterialLocation};
 use super::value::{InvalidValue, filled, hidden};
 use super::{Options, OptionsError, aws, kerberos, login_module, secret, strimzi, tunnel};
@@ -38,13 +40,15 @@ enum Setter {
     To(fn(&mut Options, &'static str, &str) -> Result<(), InvalidValue>),
     /// The property does for Kafka Connect what the one with this name does for the schema registry.
     LikeRegistry(&'static str),
+    /// The caller applies the property to its producer or consumer.
+    Records(Role, Scope),
     /// The property exists in other clients but has no effect here.
     Nothing,
 }
 
 /// Returns all known properties.
 pub fn known() -> impl Iterator<Item = &'static Property> {
-    TABLE.iter().chain(registry::TABLE).chain(connect::TABLE)
+    TABLE.iter().chain(registry::TABLE).chain(connect::TABLE).chain(records::TABLE)
 }
 
 /// Finds a property by any of its names.
@@ -88,7 +92,7 @@ impl Property {
                 std::mem::swap(&mut options.registry, &mut options.connect);
                 applied
             }
-            Setter::Nothing => Ok(()),
+            Setter::Records(..) | Setter::Nothing => Ok(()),
         }
     }
 
