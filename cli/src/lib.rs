@@ -44,7 +44,7 @@ use context::{Context, needs, rights, suggest};
 use output::{ViewOptions, schemas, watch_option};
 use parse::guess::Guess;
 use parse::piped_names::{self, ExpandedLine};
-use parse::{complete, output_schema, tree};
+use parse::{complete, output_schema, pasted_comment, tree};
 use syntax::help;
 
 pub use error::{CliError, Exit};
@@ -70,6 +70,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
         return outcome.unwrap_or_else(|error| error::report(error, &mut io));
     }
 
+    if let Err(error) = pasted_comment::refuse(&typed_words(&args)) {
+        return error::report(error, &mut io);
+    }
     let ExpandedLine { args, selects_nothing } = match piped_names::expand(args, &mut io) {
         Ok(expanded) => expanded,
         Err(error) => return error::report(error, &mut io),

@@ -3,5 +3,6 @@
 pub mod complete;
 pub(crate) mod guess;
 pub(crate) mod output_schema;
+pub(crate) mod pasted_comment;
 pub(crate) mod piped_names;
 pub mod tree;

@@ -11,7 +11,7 @@ use crate::error::CliError;
 use crate::inputs::selection::names;
 use crate::parse::tree;
 use crate::process::io::Io;
-use crate::syntax::split_line::{SplitLine, option_in};
+use crate::syntax::split_line::SplitLine;
 
 /// Placeholders of the arguments that `-o name` prints, apart from topics and groups.
 const NAMES: [&str; 10] =
@@ -91,17 +91,8 @@ fn find_dash(args: &[OsString]) -> Option<Dash> {
     let words: Vec<String> = args.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let line = SplitLine::of(&root, words.get(1..)?);
 
-    let mut operands = Vec::new();
-    let mut rest = line.rest.iter().zip(words.len() - line.rest.len()..);
-    while let Some((word, position)) = rest.next() {
-        match option_in(line.command, word).or(option_in(&root, word)) {
-            Some((_, 2)) => drop(rest.next()),
-            Some(_) => {}
-            None if word == "--" => operands.extend(rest.by_ref().map(|(_, position)| position)),
-            None => operands.push(position),
-        }
-    }
-
+    let start = words.len() - line.rest.len();
+    let operands: Vec<usize> = line.operands(&root).into_iter().map(|index| start + index).collect();
     let index = operands.iter().position(|position| words[*position] == "-")?;
     let positionals: Vec<&Arg> = line.command.get_positionals().collect();
     let argument = positionals.get(index).or(positionals.last())?;

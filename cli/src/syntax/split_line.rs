@@ -47,6 +47,21 @@ impl<'c> SplitLine<'c> {
         }
         Self { command, leading, path, between, rest: words.to_vec() }
     }
+
+    /// Returns the indexes of the remaining words that are neither options nor their values.
+    pub(crate) fn operands(&self, root: &Command) -> Vec<usize> {
+        let mut operands = Vec::new();
+        let mut rest = self.rest.iter().enumerate();
+        while let Some((index, word)) = rest.next() {
+            match option_in(self.command, word).or(option_in(root, word)) {
+                Some((_, 2)) => drop(rest.next()),
+                Some(_) => {}
+                None if word == "--" => operands.extend(rest.by_ref().map(|(index, _)| index)),
+                None => operands.push(index),
+            }
+        }
+        operands
+    }
 }
 
 /// Returns the option of a command that a word names, and its number of words: two if the next one is its value.

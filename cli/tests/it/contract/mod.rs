@@ -7,6 +7,7 @@
 mod fixture;
 mod malicious;
 mod names;
+mod pasted_comment;
 mod refusal;
 mod rows;
 mod siblings;
