@@ -6,7 +6,7 @@ Each call connects again, so that no cached topic id or leader epoch outlives a 
 import contextlib
 from typing import Any
 
-from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource, ResourceType
 
 from .model import Content, GroupPartition, Partition, Record, Topic
@@ -54,12 +54,19 @@ class Client:
                 content.topics[name] = Topic([Partition() for _ in topic.partitions], _retention_ms(admin, name))
 
         for group in GROUPS:
-            answer = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])[group]
-            for found in answer.result(TIMEOUT_SECONDS).topic_partitions:
-                content.committed_offsets[GroupPartition(group, found.topic, found.partition)] = found.offset
+            content.committed_offsets |= self._read_offsets(group, content.topics)
 
         self._read_logs(content.topics)
         return content
+
+    def _read_offsets(self, group: str, topics: dict[str, Topic]) -> dict[GroupPartition, int]:
+        # Partition 0 of a deleted topic shows offsets that have outlived it.
+        counts = dict.fromkeys(TOPICS, 1) | {name: len(topic.partitions) for name, topic in topics.items()}
+        partitions = [TopicPartition(name, index) for name, count in counts.items() for index in range(count)]
+        # The admin client of librdkafka crashes if OffsetFetch gets NOT_COORDINATOR.
+        with contextlib.closing(Consumer(self.config | {"group.id": group})) as consumer:
+            committed = consumer.committed(partitions, TIMEOUT_SECONDS)
+        return {GroupPartition(group, found.topic, found.partition): found.offset for found in committed if found.offset >= 0}
 
     def _read_logs(self, topics: dict[str, Topic]) -> None:
         logs = {(name, index): log for name, topic in topics.items() for index, log in enumerate(topic.partitions)}
