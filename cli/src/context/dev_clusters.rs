@@ -87,6 +87,8 @@ pub async fn remove_leftovers(context: &Context) -> Result<(), CliError> {
 /// Converts an error of the start of a cluster.
 pub fn up_error(error: UpError) -> CliError {
     let kind = match &error {
+        // Without --fresh, the cluster itself refuses such a topic.
+        UpError::Plan(kr_devcluster::PlanError::Topic { .. }) => Kind::Failed,
         UpError::Plan(_) => Kind::Usage,
         UpError::NotReady { .. } | UpError::NoQuorum { .. } => Kind::Condition,
         _ => Kind::Failed,

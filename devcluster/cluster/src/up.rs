@@ -100,7 +100,8 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
 fn check_before_wiping(spec: &Spec) -> Result<(), UpError> {
     let listeners = plan::listeners(spec, None)?;
     if spec.metadata.is_none() {
-        let brokers = plan::plan(spec, None, None, &BTreeSet::new(), String::new())?.state.brokers().count();
+        let nodes = plan::plan(spec, None, None, &BTreeSet::new(), String::new())?.nodes;
+        let brokers = nodes.iter().filter(|planned| planned.node.roles.is_broker()).count();
         spec.topics.iter().try_for_each(|topic| check_topic(topic, brokers))?;
     }
     if spec.secure.is_none() {

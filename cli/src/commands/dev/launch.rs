@@ -100,7 +100,7 @@ async fn start_from_snapshot(
             "cluster \"{cluster}\" exists; only a new cluster can start from a snapshot"
         ))
         .hint(format!("choose another --name, or replace its data with `kr dev snapshot restore {name}`")),
-        InterchangeError::Cluster(UpError::Plan(error)) if error.depends_on_cluster() => {
+        InterchangeError::Cluster(UpError::Plan(error)) if error.is_about_existing_cluster() => {
             CliError::usage(format!("an option does not fit snapshot \"{name}\": {error}"))
                 .hint("leave out the option")
         }

@@ -143,8 +143,8 @@ pub enum PlanError {
 }
 
 impl PlanError {
-    /// Returns true if an option would be valid for another cluster.
-    pub fn depends_on_cluster(&self) -> bool {
+    /// Returns true if an option would be valid for a new cluster.
+    pub fn is_about_existing_cluster(&self) -> bool {
         matches!(
             self,
             Self::Shrink { .. }
@@ -155,7 +155,6 @@ impl PlanError {
                 | Self::SecureMode { .. }
                 | Self::Metadata { .. }
                 | Self::OnlyWhenNew { .. }
-                | Self::Topic { .. }
         )
     }
 
