@@ -399,6 +399,8 @@ async fn check_and_confirm(
             .hint("use --dry-run to see what it would do, or select another context"));
     }
 
+    // The review has missed the data of a broker whose address leads to another cluster.
+    servers.client.iter().try_for_each(Client::check_broker_addresses)?;
     let cluster_id = servers.cluster_id().await;
     check_limits(context, review, cluster_id.as_deref())?;
     if change.dry_run {
@@ -428,14 +430,11 @@ async fn check_and_confirm(
 fn check_limits(context: &Context, review: &Review, cluster_id: Option<&str>) -> Result<(), CliError> {
     let safety = &context.config.safety;
     let refused = |why: String| CliError::new(Kind::Refused, format!("did not {}: {why}", review.action));
-    if let Some(expected) = &safety.expect_cluster_id
-        && cluster_id != Some(expected.as_str())
-    {
-        let found = cluster_id.unwrap_or("unknown");
+    if let Some(mismatch) = safety.unexpected_cluster(cluster_id) {
         let is_of_connect =
             review.operations.iter().any(|operation| operation.service() == Some(Service::Connect));
         let addresses = if is_of_connect { Service::Connect.url_property() } else { "bootstrap_servers" };
-        return Err(refused(format!("connected to cluster {found}, but the context expects {expected}"))
+        return Err(refused(mismatch)
             .hint(format!("the configured addresses now belong to another cluster; check {addresses}")));
     }
     let Some(most) = safety.max_blast else { return Ok(()) };

@@ -30,6 +30,7 @@ impl Config {
         options.set_bootstrap(&self.bootstrap.value).map_err(|error| {
             CliError::new(Kind::Config, error.to_string()).hint(format!("set by {}", self.bootstrap.source))
         })?;
+        options.cluster = self.expected_cluster(lookup.environment);
         if let Some(timeout) = self.timeout {
             options.set_timeout(timeout);
         }

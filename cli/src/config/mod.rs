@@ -30,6 +30,7 @@
 mod client_options;
 pub mod controller_listener;
 pub(crate) mod dev_login;
+mod expected_cluster;
 pub mod export;
 pub mod import;
 pub mod jvm;
@@ -160,6 +161,15 @@ pub struct Safety {
 }
 
 impl Safety {
+    /// Describes the mismatch if `expect_cluster_id` names another cluster.
+    pub fn unexpected_cluster(&self, found: Option<&str>) -> Option<String> {
+        let expected = self.expect_cluster_id.as_deref().filter(|expected| found != Some(*expected))?;
+        Some(format!(
+            "connected to cluster {}, but the context expects {expected}",
+            found.unwrap_or("unknown")
+        ))
+    }
+
     /// Returns true if one of these operations is protected.
     pub fn protects(&self, operations: &[Operation]) -> bool {
         self.protected.iter().any(|rule| operations.iter().any(|operation| operation.is_named_by(rule)))

@@ -334,9 +334,15 @@ impl Context {
     }
 
     /// Returns the client for producing, consuming or joining a group. These operations need no confirmation, but are
-    /// rejected in a read-only context.
+    /// rejected in a context that is read-only or expects another cluster.
     pub async fn client_for(&mut self, operations: &[Operation]) -> Result<Client, CliError> {
         let client = self.client().await?;
+        let mismatch = self.config.safety.unexpected_cluster(client.view().cluster_id.as_deref());
+        if let Some((operation, mismatch)) = operations.first().zip(mismatch) {
+            return Err(CliError::new(Kind::Refused, format!("{operation} is refused: {mismatch}"))
+                .hint("the configured addresses now belong to another cluster; check bootstrap_servers"));
+        }
+
         for operation in operations {
             client.options().guard.consent(*operation);
         }
@@ -464,6 +470,12 @@ impl Context {
         self.incomplete
             .retain(|(gap, _)| error.is_none_or(|e| !is_silent(e) && !gap.is_explained_by(&e.message)));
         self.print_incomplete();
+        // Many commands go on without a broker that they cannot reach, and do not give the reason.
+        if error.is_none_or(|error| !is_silent(error) && error.kind != Kind::Unreachable)
+            && let Some(Err(other_cluster)) = self.client.as_ref().map(Client::check_broker_addresses)
+        {
+            self.warn(&format!("warning: {other_cluster}"));
+        }
         self.print_undo_hints();
         self.last_incomplete = self.incomplete.drain(..).map(|(gap, _)| gap).collect();
         self.other_clients.clear();

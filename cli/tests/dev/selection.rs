@@ -1,6 +1,6 @@
 //! Tests of the cluster that a command acts on: with global options, and after `kr dev up`.
 
-use super::{User, text};
+use super::{User, lasting_port, text, words};
 
 /// Starts a cluster with one node and returns its address.
 fn up(user: &User, name: &str) -> String {
@@ -111,10 +111,31 @@ fn up_names_the_command_that_switches_if_other_commands_go_elsewhere() {
 #[test]
 fn up_warns_if_the_current_context_has_its_address_but_not_its_login() {
     for (options, is_warned) in [("--secure scram", true), ("", false)] {
-        let (user, port) = (User::new(), super::lasting_port());
+        let (user, port) = (User::new(), lasting_port());
         user.done(&["context", "add", "prod", "--use", "-b", &format!("127.0.0.1:{port}")]);
         let output = user.kr(&super::words(&format!("dev up -d -n 1 --port {port} {options}")));
         let has_hint = text(&output.stderr).contains("`kr context use dev`");
         assert!(output.status.success() && has_hint == is_warned, "{output:?}");
     }
+}
+
+#[test]
+fn stopped_cluster_is_not_confused_with_another_on_its_port() {
+    let user = User::new();
+    let up = format!("dev up -d -n 1 --port {} --topic o:1 --name", super::lasting_port());
+    let one = user.item(&words(&format!("{up} one")));
+    user.done(&words("dev down --name one"));
+    user.done(&words(&format!("{up} two")));
+    user.produce_with(&words("o -c two"), 0..2);
+
+    let (code, message) = user.fails(&words("-c one topic trim o --to end -y"));
+    assert!(code == 4 && message.contains("dev cluster \"one\" has the id"), "{message}");
+    let mut in_shell = user.command(&words("topic trim o --to end -y"));
+    in_shell.env("KR_DEV_NAME", "one").env("KR_BOOTSTRAP", one["bootstrap_servers"].as_str().unwrap());
+    assert_eq!(in_shell.output().unwrap().status.code(), Some(4));
+    assert_eq!(user.done(&words("consume o -c two")), "0\n1\n");
+
+    user.done(&words("dev down --name two"));
+    user.done(&words(&format!("{up} one --fresh")));
+    user.produce_with(&words("o -c one"), 0..2);
 }

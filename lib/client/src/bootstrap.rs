@@ -10,6 +10,7 @@ use kr_wire::messages::MetadataResponse;
 use crate::calls::Call;
 use crate::connection::{Connection, fallback};
 use crate::error::Error;
+use crate::expected_cluster;
 use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
 use crate::options::{Address, Options};
 use crate::security_error::SecurityError;
@@ -42,7 +43,11 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
     loop {
         if let Some(address) = untried.next() {
             let options = options.clone();
-            attempts.spawn(async move { introduce_or_retry(&address, &options).await });
+            attempts.spawn(async move {
+                let (connection, metadata) = introduce_or_retry(&address, &options).await?;
+                expected_cluster::check(&options, &address, &metadata)?;
+                Ok::<_, Error>((connection, metadata))
+            });
         }
         let attempt = tokio::select! {
             attempt = attempts.join_next() => attempt,
@@ -71,7 +76,7 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
 
 /// Returns true if an error shows that a broker was reachable.
 fn has_reached_broker(error: &Error) -> bool {
-    matches!(error, Error::Security { .. } | Error::TooOld { .. })
+    matches!(error, Error::Security { .. } | Error::TooOld { .. } | Error::OtherCluster(_))
 }
 
 async fn introduce_or_retry(

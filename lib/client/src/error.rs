@@ -11,6 +11,7 @@ use kr_wire::message::EncodeError;
 use kr_wire::primitives::DecodeError;
 
 use crate::attempt::{Attempt, ResourceName};
+use crate::expected_cluster::OtherCluster;
 use crate::options::{Address, OptionsError};
 use crate::required_right::{denied_resource, required_right};
 use crate::safety::Refusal;
@@ -90,6 +91,9 @@ pub enum Error {
         /// Details.
         reason: String,
     },
+    /// An address leads to another cluster. No change was sent to it.
+    #[error(transparent)]
+    OtherCluster(#[from] Box<OtherCluster>),
     /// The address of a broker leads to another one, or may do so.
     #[error("cannot reach broker {id} at {address}: {reason}")]
     WrongBroker {
@@ -313,6 +317,7 @@ impl Error {
             | Self::NoBroker { .. }
             | Self::Disconnected { .. }
             | Self::TooOld { .. }
+            | Self::OtherCluster(_)
             | Self::WrongBroker { .. }
             | Self::NotABroker { .. } => ErrorClass::Unreachable,
             Self::TimedOut { .. } | Self::NoAnswer { .. } | Self::TooSlow { .. } => ErrorClass::TimedOut,
@@ -350,6 +355,7 @@ impl Error {
                  if the broker is only slow, allow more time with --timeout",
             ),
             Self::NoAnswer { .. } => Some("if the broker is only slow, allow more time with --timeout"),
+            Self::OtherCluster(other) => Some(other.hint()),
             Self::WrongBroker { .. } => Some(
                 "each broker needs its own address: check the address map, forwarded ports and advertised.listeners",
             ),

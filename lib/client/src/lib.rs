@@ -8,6 +8,8 @@
 //!   too slowly or sends invalid data causes an error and a closed connection, but never a hanging process.
 //! - **Requests reach the right node.** They are sent to the last known controller, leader or coordinator. If that node
 //!   has changed or is unavailable, the client looks up the new one and retries.
+//! - **All connections lead to one cluster.** A server with another cluster id gets no change, and its responses are
+//!   not used ([`expected_cluster`]).
 //! - **Metadata never goes back.** Metadata with a leader epoch older than the known one is ignored.
 //! - **A retry may repeat a change.** If a response is lost, the request is sent again, as Kafka's own admin client
 //!   does. A topic that was already created then "already exists". The exception is the idempotent [`Producer`], which
@@ -27,6 +29,7 @@ pub mod connection;
 pub mod consume;
 pub mod consumer_protocol;
 pub mod error;
+pub mod expected_cluster;
 mod fetch;
 pub mod file_lock;
 pub mod group;

@@ -61,8 +61,7 @@ impl Pool {
         Box::pin(async move {
             let slot = self.slot(address, purpose);
             let made = slot.get_or_try_init(|| async {
-                let connection = Connection::open(address, options).await?;
-                connection.handshake(options.request_timeout).await?;
+                let connection = Connection::open_in_cluster(address, options).await?;
                 Ok(Arc::new(connection))
             });
             match made.await {
@@ -105,7 +104,7 @@ impl Pool {
     }
 
     /// Orders addresses by the probability of a correct response: first the one that is up to date, then those with a
-    /// connection. At the end come the address `last`, those that failed recently, and those that are outdated.
+    /// checked connection. At the end come the address `last`, those that failed recently, and those that are outdated.
     pub fn by_likelihood(
         &self,
         mut addresses: Vec<Address>,
@@ -114,9 +113,10 @@ impl Pool {
     ) -> Vec<Address> {
         let failed = locked(&self.failed);
         let slots = locked(&self.slots);
-        let is_open = |address: &Address| {
+        let is_ready = |address: &Address| {
             let slot = slots.get(&(address.clone(), purpose));
-            slot.and_then(|slot| slot.get()).is_some_and(|connection| connection.is_open())
+            slot.and_then(|slot| slot.get())
+                .is_some_and(|connection| connection.is_open() && connection.is_checked())
         };
         let failed =
             |address: &Address| failed.get(address).copied().filter(|at| at.elapsed() < FAILURE_PENALTY);
@@ -125,7 +125,7 @@ impl Pool {
         addresses.sort_by_cached_key(|address| {
             let is_last = Some(address) == last;
             let is_current = Some(address) == current.as_ref();
-            (outdated.contains(address), failed(address), is_last, !is_current, !is_open(address))
+            (outdated.contains(address), failed(address), is_last, !is_current, !is_ready(address))
         });
         addresses
     }

@@ -256,6 +256,11 @@ const READS: &[ApiKey] = &[
     ApiKey::DescribeShareGroupOffsets,
 ];
 
+/// Returns true if no request of an API changes anything.
+pub(crate) fn only_reads(key: i16) -> bool {
+    READS.iter().any(|api| *api as i16 == key)
+}
+
 /// Returns the operation for a `ConfigResource.Type`.
 fn config_operation(resource_type: i8) -> Operation {
     match resource_type {

@@ -7,7 +7,8 @@ use std::time::Duration;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget, LogDir, QuorumStatus};
 use kr_client::connection::probe::{self, Step};
 use kr_client::connection::raw::dial;
-use kr_client::{Address, Client, Error, Route, Topics};
+use kr_client::expected_cluster::ExpectedCluster;
+use kr_client::{Address, Client, Error, Options, Route, Topics};
 use kr_health::nodes::{Disk, NodeFacts, Process, QuorumView, Setting, Settings, VoterProbe};
 use kr_health::{BrokerState, Data, Facts, FaultTolerance};
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
@@ -197,8 +198,19 @@ fn disk(dir: LogDir) -> Disk {
     Disk { path, failure: failure.map(|error| error.to_string()), total_bytes, usable_bytes }
 }
 
+/// Returns the quorum that a bootstrap server follows. One of another cluster is a finding, and needs its own client.
 async fn quorum_view(client: Client, address: Address) -> Option<QuorumView> {
-    let route = Route::At(&address);
+    match read_quorum_view(&client, &address).await {
+        Err(Error::OtherCluster(_)) => {
+            let options = Options { cluster: ExpectedCluster::default(), ..client.options().clone() };
+            read_quorum_view(&Client::unconnected(options).ok()?, &address).await.ok()?
+        }
+        view => view.ok()?,
+    }
+}
+
+async fn read_quorum_view(client: &Client, address: &Address) -> Result<Option<QuorumView>, Error> {
+    let route = Route::At(address);
     let cluster_id = async {
         if client.options().controllers {
             return None;
@@ -216,10 +228,10 @@ async fn quorum_view(client: Client, address: Address) -> Option<QuorumView> {
         )
     };
     let (quorum, cluster_id) = tokio::join!(client.describe_quorum_now(route), cluster_id);
-    let quorum = quorum.ok()?;
+    let quorum = quorum?;
     let voters =
         quorum.voters.iter().map(|voter| (voter.id, voter.directory.map(|id| id.to_string()))).collect();
-    Some(QuorumView { address: address.to_string(), cluster_id, leader: quorum.leader?, voters })
+    Ok(quorum.leader.map(|leader| QuorumView { address: address.to_string(), cluster_id, leader, voters }))
 }
 
 /// Lists the data that the cluster does not offer in the facts, and removes the errors that only mean this.

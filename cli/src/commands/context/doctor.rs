@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::Options;
+use kr_client::cluster_view::ClusterView;
 use kr_client::connection::probe::{ProbeResult, Step, probe};
 use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
@@ -154,7 +155,10 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let options = context.client_options()?;
     let bootstrap = options.bootstrap.iter().map(|address| (address.clone(), None)).collect();
     let probes = probe_all(bootstrap, &options).await;
-    let (advertised, cluster_ids) = cluster_of(&probes);
+    let advertised = advertised_brokers(&probes);
+    let cluster = probes.iter().find_map(|(_, _, probe)| probe.cluster.as_ref());
+    let unexpected =
+        cluster.and_then(|cluster| context.config.safety.unexpected_cluster(cluster.cluster_id.as_deref()));
     let reached_bootstrap =
         probes.iter().find(|(_, _, probe)| probe.cluster.is_some()).map(|(address, _, _)| address.clone());
 
@@ -169,10 +173,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
 
     // Findings about the whole cluster go into the first row.
     if let Some(first) = rows.first_mut() {
-        if cluster_ids.len() > 1 {
-            let ids = cluster_ids.join(", ");
-            first.findings.push(format!("the bootstrap servers belong to different clusters: {ids}"));
-        }
+        first.findings.extend(unexpected);
         first.findings.extend(shared_targets);
     }
 
@@ -358,16 +359,10 @@ async fn probe_all(addresses: Vec<(Address, Option<i32>)>, options: &Options) ->
     done.into_iter().map(|(_, probed)| probed).collect()
 }
 
-/// Returns the brokers that the cluster advertises, and the cluster ids found.
-fn cluster_of(probes: &[BrokerProbe]) -> (BTreeMap<i32, Address>, Vec<String>) {
-    let mut advertised = BTreeMap::new();
-    let mut ids = Vec::new();
-    for cluster in probes.iter().filter_map(|(_, _, probe)| probe.cluster.as_ref()) {
-        advertised.extend(cluster.brokers().map(|broker| (broker.id.0, broker.address.clone())));
-        let id = cluster.cluster_id.clone();
-        ids.extend(id.filter(|id| !ids.contains(id)));
-    }
-    (advertised, ids)
+/// Returns the brokers that the cluster advertises.
+fn advertised_brokers(probes: &[BrokerProbe]) -> BTreeMap<i32, Address> {
+    let clusters = probes.iter().filter_map(|(_, _, probe)| probe.cluster.as_ref());
+    clusters.flat_map(ClusterView::brokers).map(|broker| (broker.id.0, broker.address.clone())).collect()
 }
 
 /// Converts a probe to a row, with findings for a failed step and for certificates that expire soon. `named_by` is the

@@ -4,6 +4,7 @@
 //! The commands are listed in [`rows`] and run against the cluster in [`fixture`]. Each test runs all of them and
 //! reports every command that breaks the rule.
 
+mod crossed_addresses;
 mod fixture;
 mod malicious;
 mod names;
@@ -90,6 +91,7 @@ impl TestRun {
         let text = match word {
             "{servers}" => return self.servers.clone(),
             "{plan}" => r#"{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2]}]}"#,
+            "{topics}" => "kind: kr.cluster/v1\ntopics:\n  - name: new\n    partitions: 1\n",
             "{offsets}" => "orders,0,0\n",
             "{client}" => "bootstrap.servers=a:9092\n",
             _ => return word.to_owned(),

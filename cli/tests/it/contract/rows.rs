@@ -33,7 +33,8 @@ pub struct Row {
     pub none: &'static str,
 }
 
-const fn row(
+/// Creates a test case.
+pub const fn row(
     leaf: &'static str,
     effect: Effect,
     args: &'static str,

@@ -2,6 +2,7 @@
 
 use kafka_protocol::messages::DescribeClusterRequest;
 use kr_kafka::profile::ClusterProfile;
+use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
 
@@ -88,6 +89,7 @@ impl Client {
     /// Returns the API versions and features that a node reports.
     pub async fn node_versions(&self, route: Route<'_>) -> Result<NodeVersions, Error> {
         let connection = self.reach(route, ConnectionUse::Control).await?;
+        connection.check_cluster(ApiKey::ApiVersions as i16, self.options().request_timeout).await?;
         let known = connection.versions().cloned();
         match known {
             Some(versions) => Ok(versions),

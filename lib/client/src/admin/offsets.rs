@@ -12,7 +12,7 @@ use kr_wire::messages::ListOffsetsResponse;
 use kr_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
 
 use super::{by_partition, topics_of};
-use crate::calls::{Call, our_versions};
+use crate::calls::Call;
 use crate::error::Error;
 use crate::metadata_request::Topics;
 use crate::pool::ConnectionUse;
@@ -237,11 +237,10 @@ impl Client {
         broker: NodeId,
         partitions: &mut Vec<(TopicPartition, OffsetSpec)>,
     ) -> FoundOffsets {
-        let Ok(versions) = self.node_versions(Route::Broker(broker)).await else {
+        let Ok(connection) = self.reach(Route::Broker(broker), ConnectionUse::Control).await else {
             return FoundOffsets::new();
         };
-        let Some(version) = versions.choose(ListOffsetsRequest::KEY, our_versions(ListOffsetsRequest::KEY))
-        else {
+        let Ok(version) = connection.choose(ListOffsetsRequest::KEY, ListOffsetsRequest::NAME) else {
             return FoundOffsets::new();
         };
         let (too_new, rest) =

@@ -11,6 +11,7 @@
 //!     └──body── reader task <─┘<──────bytes──── broker
 //! ```
 
+mod cluster_check;
 mod dial;
 pub(crate) mod fallback;
 pub mod http;
@@ -48,10 +49,12 @@ use tokio::time::Instant;
 use crate::BoxFuture;
 use crate::calls::{Call, EncodedBody, decode, our_versions};
 use crate::error::Error;
+use crate::expected_cluster::OtherCluster;
 use crate::options::{Address, Deadline, Options};
 use crate::safety::{self, Guard, Operation};
 use crate::tap::{Exchange, Tap};
 use crate::versions::NodeVersions;
+use cluster_check::PendingCheck;
 use dial::NotConnected;
 use opening::{AuthenticationResult, Stream, decode_versions, versions_request};
 use throttle::Throttle;
@@ -92,6 +95,7 @@ pub struct Connection {
     deadline: Deadline,
     versions: OnceLock<NodeVersions>,
     first_api_versions: Arc<OnceLock<i16>>,
+    cluster_check: PendingCheck,
     /// Broker that has proved to be at the other end.
     pub(crate) peer: OnceLock<NodeId>,
     /// Time at which the connection must be replaced, because the broker requires a new authentication.
@@ -125,6 +129,8 @@ enum Failure {
     NotConnected(String),
     /// The data is not a valid response, and a retry would not help.
     InvalidResponse(String),
+    /// The server belongs to another cluster.
+    OtherCluster(Box<OtherCluster>),
     /// TLS or SASL failed.
     Security(SecurityError),
     /// The broker sends its response too slowly.
@@ -228,6 +234,7 @@ impl Connection {
             deadline: options.deadline.clone(),
             versions,
             first_api_versions: Arc::clone(&options.first_api_versions),
+            cluster_check: PendingCheck::default(),
             peer: OnceLock::new(),
             expires,
             reader,
@@ -347,8 +354,8 @@ impl Connection {
         Ok(self.exchange_with_throttle(key, version, wait, encode).await?.body)
     }
 
-    /// Like [`Connection::exchange`], but also returns the throttle time of the response.
-    pub(crate) fn exchange_with_throttle<'a>(
+    /// Sends a request to whichever cluster is at the other end. Only [`cluster_check`] calls this.
+    fn exchange_unchecked<'a>(
         &'a self,
         key: i16,
         version: i16,
@@ -424,6 +431,7 @@ impl Connection {
         encode: EncodeFrame<'_>,
     ) -> Result<(), Error> {
         self.admit_produce(key)?;
+        self.check_cluster(key, wait).await?;
         let header = self.header(key, version);
         let frame = self.encoded(&header, encode)?;
         let (done, written) = oneshot::channel();
@@ -456,6 +464,7 @@ impl Connection {
         let address = self.address().clone();
         match self.shared.lock().failure.clone() {
             Some(Failure::Security(source)) => Error::Security { address, source },
+            Some(Failure::OtherCluster(other)) => other.into(),
             Some(Failure::Reason(reason)) => Error::Disconnected { address, reason },
             Some(Failure::NotConnected(reason)) => {
                 Error::Connect { address, source: io::Error::other(reason) }

@@ -18,6 +18,7 @@ use super::{Connection, SecurityError, Stream, opening};
 use crate::calls::Call;
 use crate::cluster_view::ClusterView;
 use crate::error::Error;
+use crate::expected_cluster;
 use crate::metadata_request::{Topics, metadata_request};
 use crate::options::{Address, Options};
 use crate::versions::NodeVersions;
@@ -215,6 +216,10 @@ async fn metadata(connection: &Connection, options: &Options) -> Result<Metadata
         Err(Error::Disconnected { address, .. }) if !options.security.protocol().is_sasl() => {
             Err(Error::Security { address, source: SecurityError::WantsSasl })
         }
-        outcome => outcome,
+        Err(error) => Err(error),
+        Ok(metadata) => {
+            expected_cluster::check(options, connection.address(), &metadata)?;
+            Ok(metadata)
+        }
     }
 }

@@ -24,6 +24,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use self::service::Service;
+use crate::expected_cluster::ExpectedCluster;
 use crate::login_history::LoginHistory;
 use crate::safety::Guard;
 use crate::tap::Tap;
@@ -59,6 +60,8 @@ pub struct Options {
     /// True if these are addresses of controllers, which support fewer requests than brokers (KIP-919; Kafka 3.7 and
     /// newer).
     pub controllers: bool,
+    /// Cluster that all connections must lead to, shared by all clones of the options.
+    pub cluster: ExpectedCluster,
     /// `client.id`.
     pub client_id: String,
     /// `client.rack`, used to read from a close replica.
@@ -109,6 +112,7 @@ impl Default for Options {
         Self {
             bootstrap: vec![Address { host: "127.0.0.1".to_owned(), port: 9092 }],
             controllers: false,
+            cluster: ExpectedCluster::default(),
             client_id: "kr".to_owned(),
             rack: None,
             security: Security::default(),
@@ -179,7 +183,7 @@ impl Options {
         usual.max(self.least_wait)
     }
 
-    /// Replaces the bootstrap servers.
+    /// Replaces the bootstrap servers. The new ones may belong to any cluster.
     pub fn set_bootstrap<T: AsRef<str>>(&mut self, servers: &[T]) -> Result<(), OptionsError> {
         let addresses: Result<Vec<Address>, _> = servers
             .iter()
@@ -189,6 +193,7 @@ impl Options {
             .map(str::parse)
             .collect();
         self.bootstrap = addresses?;
+        self.cluster = ExpectedCluster::default();
         if self.bootstrap.is_empty() { Err(OptionsError::NoBroker) } else { Ok(()) }
     }
 }

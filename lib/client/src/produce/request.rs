@@ -72,7 +72,9 @@ impl FailedAttempt {
     /// Describes a failure of the request, or an error code in its response.
     pub fn of_request(error: Error) -> Self {
         let may_be_written = match &error {
-            Error::Refused(_) | Error::Unsupported { .. } | Error::Encode { .. } => false,
+            Error::Refused(_) | Error::OtherCluster(_) | Error::Unsupported { .. } | Error::Encode { .. } => {
+                false
+            }
             // A leader can also return these after the append, while it waits for the other replicas.
             Error::Broker { code, .. } => matches!(
                 *code,

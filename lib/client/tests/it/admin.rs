@@ -74,7 +74,7 @@ async fn not_controller_refreshes_metadata_and_retries() {
     let before = cluster.count(3);
     let results = client.create_topics(&topics(&["t"]), false).await.unwrap();
     assert!(results[0].1.is_ok());
-    assert_eq!(cluster.count(3) - before, 2);
+    assert_eq!(cluster.count(3) - before, 3, "two refreshes, and the check of the second broker's cluster");
 }
 
 #[tokio::test]

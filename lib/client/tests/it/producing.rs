@@ -102,7 +102,7 @@ async fn leader_hint_in_an_error_avoids_a_metadata_request() {
     }
     let before = cluster.count(3);
     assert!(send(&producer, "t", 1).await[0].is_ok());
-    assert_eq!(cluster.count(3), before);
+    assert_eq!(cluster.count(3), before + 1, "only the new connection is asked for its cluster");
     assert_eq!(cluster.requests().last().unwrap().0, 2);
 }
 

@@ -258,7 +258,9 @@ impl Poller {
         let (purpose, node) = subject(poll_task);
         self.nodes.is_quorum_silent |= poll_task == PollTask::Quorum;
         let text = convert::chain(error);
-        let is_total = matches!(error, Error::NoBroker { .. });
+        // Any broker can answer this poll, and one that has passed the check of its cluster is asked first.
+        let is_replaced = poll_task == PollTask::Shape && matches!(error, Error::OtherCluster(_));
+        let is_total = is_replaced || matches!(error, Error::NoBroker { .. });
         if is_total {
             self.detector.lost(&text);
             // The next message detects a dropped receiver.

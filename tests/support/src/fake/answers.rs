@@ -165,7 +165,7 @@ fn metadata(state: &FakeState, request: &MetadataRequest) -> MetadataResponse {
         }
     };
     MetadataResponse::default()
-        .with_cluster_id(Some(text("fake-cluster")))
+        .with_cluster_id(state.cluster_id.map(text))
         .with_controller_id(BrokerId(state.controller))
         .with_brokers(state.brokers.iter().map(broker).collect())
         .with_topics(topics)
@@ -500,7 +500,7 @@ fn describe_cluster(state: &FakeState) -> DescribeClusterResponse {
             .with_rack(Some(text("a")))
     };
     DescribeClusterResponse::default()
-        .with_cluster_id(text("fake-cluster"))
+        .with_cluster_id(text(state.cluster_id.unwrap_or_default()))
         .with_controller_id(BrokerId(state.controller))
         .with_brokers(state.brokers.iter().map(broker).collect())
 }

@@ -15,6 +15,8 @@ pub const HIGH_WATERMARK: i64 = 98;
 
 /// State that all fake brokers share.
 pub struct FakeState {
+    /// Id of the cluster, if it reports one.
+    pub cluster_id: Option<&'static str>,
     /// Address by broker id, from 1.
     pub brokers: BTreeMap<i32, SocketAddr>,
     /// Broker that responses report as the controller.
@@ -114,6 +116,7 @@ impl FakeState {
         };
         Self {
             brokers: (1..).zip(addresses.iter().copied()).collect(),
+            cluster_id: Some("fake-cluster"),
             controller: 1,
             apis: served.iter().map(range).collect(),
             topics: BTreeMap::new(),
