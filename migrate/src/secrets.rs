@@ -4,11 +4,7 @@ use std::borrow::Cow;
 use std::hash::{BuildHasher, RandomState};
 
 use kr_kafka::properties::Properties;
-use kr_kafka::properties::keys::is_known;
-use kr_kafka::secret_keys::is_secret;
-
-/// Settings of Kafka's authorizers, which Kafka itself does not know.
-const OPEN: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];
+use kr_kafka::secrets::{is_harmless_config, is_password_config, is_secret_config, redact_with};
 
 /// Creates fingerprints with a salt that is never stored.
 #[derive(Clone, Debug, Default)]
@@ -28,26 +24,13 @@ impl Mask {
     /// Returns a setting's value for display. As in Kafka, unknown settings are masked, because they may contain
     /// secrets.
     pub fn value<'a>(&self, key: &str, value: &'a str) -> Cow<'a, str> {
-        let is_hidden = is_secret(key) || !is_known(key) && !OPEN.contains(&key);
-        if is_hidden && !value.is_empty() { self.mark(value).into() } else { self.without_logins(value) }
-    }
-
-    /// Hides the credentials in URLs: `http://user:password@host/`.
-    fn without_logins<'a>(&self, value: &'a str) -> Cow<'a, str> {
-        const SCHEME: &str = "://";
-        let mut shown = String::new();
-        let mut rest = value;
-        while let Some(at) = rest.find(SCHEME) {
-            let (before, after) = rest.split_at(at + SCHEME.len());
-            let end = after.find(['/', ',', ' ', '?', '#']).unwrap_or(after.len());
-            let login = after[..end].rfind('@').unwrap_or(0);
-            shown.push_str(before);
-            if login > 0 {
-                shown.push_str(&self.mark(&after[..login]));
-            }
-            rest = &after[login..];
+        if value.is_empty() || !is_secret_config(key, value) {
+            value.into()
+        } else if is_harmless_config(key) {
+            redact_with(value, |secret| self.mark(secret))
+        } else {
+            self.mark(value).into()
         }
-        if shown.is_empty() { value.into() } else { (shown + rest).into() }
     }
 
     /// Returns a file's text for display. Commented-out settings are masked too.
@@ -58,7 +41,7 @@ impl Mask {
             let behind = commented.map(|line| Properties::parse("", line.as_bytes()));
             let hidden = behind.as_ref().and_then(|behind| behind.entries().next());
             // A comment is only treated as a setting if it looks like one.
-            let is_setting = |key: &str| is_secret(key) || key.contains('.') && line.contains('=');
+            let is_setting = |key: &str| is_password_config(key) || key.contains('.') && line.contains('=');
             let (sign, found) = match entry {
                 Some(entry) => ("", Some(entry)),
                 None => ("#", hidden.filter(|(key, _)| is_setting(key))),

@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::scram::ScramMechanism;
+use kr_kafka::secrets::is_secret_config;
 use kr_metadata::image::{Image, Partition, ReplayError, ResourceType};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
@@ -194,7 +195,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
         .topics()
         .map(|topic| (("topic", topic.name.to_string(), "id".to_owned()), topic.id.to_string()));
 
-    let kinds = [("topic config", ResourceType::Topic), ("broker config", ResourceType::Broker)];
+    let kinds = [("topic config", ResourceType::Topic), (BROKER_CONFIG, ResourceType::Broker)];
     let configs = kinds.into_iter().flat_map(|(kind, resource)| {
         image.configs().names(resource).flat_map(move |name| {
             let shown = if name.is_empty() { "<default>" } else { name };
@@ -254,6 +255,7 @@ const REPLICAS: &str = "replicas";
 const PRODUCER_IDS: &str = "producer ids";
 /// The kind whose values are secret.
 const CREDENTIAL: &str = "scram credential";
+const BROKER_CONFIG: &str = "broker config";
 
 impl Comparison {
     /// Compares the cluster id of the controllers, if known, with the one in ZooKeeper.
@@ -290,7 +292,9 @@ impl Comparison {
                 continue;
             }
 
-            let is_secret = is_encrypted || *kind == CREDENTIAL;
+            let is_hidden_config = *kind == BROKER_CONFIG
+                && in_zookeeper.into_iter().chain(in_kraft).any(|value| is_secret_config(field, value));
+            let is_secret = is_encrypted || is_hidden_config || *kind == CREDENTIAL;
             let shown = |value: &String| if is_secret { mask.fingerprint(value) } else { value.clone() };
             self.differences.insert(Difference::new(
                 key.clone(),

@@ -19,6 +19,8 @@ mod users;
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
+use kr_kafka::secrets::{has_secret_url, is_secret_name};
+
 use self::call::{Call, ScriptError, ScriptRun};
 use self::options::ScriptOptions;
 use crate::args::GlobalArgs;
@@ -137,7 +139,8 @@ impl Script {
     fn with_translation(self, mut error: CliError, words: &[OsString]) -> CliError {
         let typed = words.iter().map(|word| word.to_string_lossy().into_owned());
         let typed: Vec<String> = [self.name.to_owned()].into_iter().chain(typed).collect();
-        let has_password = typed.iter().any(|word| word.to_lowercase().contains("password"));
+        let has_password =
+            typed.iter().any(|word| word.split('=').any(is_secret_name) || has_secret_url(word));
         if !has_password && let Some(at) = error.hints.iter().position(|hint| *hint == self.hint()) {
             let guess = Guess::of(&crate::parse::tree::full(), &typed);
             let replaced = if guess.hints().is_empty() { at + 1..at + 1 } else { at..at + 1 };

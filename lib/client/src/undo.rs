@@ -139,6 +139,9 @@ pub enum ConnectorChange {
         before: BTreeMap<String, String>,
         /// Config after the change.
         after: BTreeMap<String, String>,
+        /// Keys whose secrets were changed or removed, which the masks do not show.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        lost_secrets: Vec<String>,
     },
     /// The connector was deleted.
     Deleted {

@@ -4,10 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use kr_client::options::secret::{HIDDEN, redact};
+use kr_client::options::secret::{HIDDEN, Secret, masked_setting, redact, secrets_of_setting};
 use serde_json::Value;
-
-use crate::secrets::{hidden_parts, is_mask, masked};
 
 /// Length from which a secret is searched in other texts. Shorter ones occur in every word.
 const SEARCHED_LEN_MIN: usize = 3;
@@ -54,7 +52,7 @@ impl Config {
 
     /// Returns the masked value of a key.
     pub fn get(&self, key: &str) -> Option<String> {
-        Some(masked(key, self.values.get(key)?, self.password_keys.contains(key)))
+        Some(masked_setting(key, self.values.get(key)?, self.password_keys.contains(key)))
     }
 
     /// Returns the class of the plugin.
@@ -76,8 +74,8 @@ impl Config {
     /// Returns a text, such as a trace, without the secrets of this config and without logins in URLs.
     pub fn mask_in(&self, text: &str) -> String {
         let mut secrets: Vec<&str> = Vec::new();
-        for key in self.secret_keys() {
-            secrets.extend(hidden_parts(&self.values[key], &self.get(key).unwrap_or_default()));
+        for (key, value) in &self.values {
+            secrets.extend(secrets_of_setting(key, value, self.password_keys.contains(key)));
         }
         secrets.retain(|secret| secret.len() >= SEARCHED_LEN_MIN);
         // A secret may contain a shorter one.
@@ -126,6 +124,30 @@ impl Config {
         self.password_keys.extend(current.iter().flat_map(|current| current.password_keys.iter().cloned()));
         Ok(self)
     }
+
+    /// Sets a value that is masked whatever its key is.
+    pub fn set_secret(&mut self, key: &str, secret: &Secret) {
+        self.values.insert(key.to_owned(), secret.expose().to_owned());
+        self.password_keys.insert(key.to_owned());
+    }
+
+    /// Replaces the mask of a key by the value in another config, or removes the key if it has none there.
+    pub fn copy_secret(&mut self, key: &str, other: &Self) {
+        if self.values.get(key).is_some_and(|mask| mask == HIDDEN) {
+            self.password_keys.insert(key.to_owned());
+        }
+        match other.values.get(key) {
+            Some(value) => self.values.insert(key.to_owned(), value.clone()),
+            None => self.values.remove(key),
+        };
+    }
+}
+
+/// Returns true if a value stands for one that was not shown, by `kr` or by another tool.
+fn is_mask(value: &str) -> bool {
+    const STARS_MIN: usize = 4;
+    let is_stars = value.len() >= STARS_MIN && value.bytes().all(|byte| byte == b'*');
+    value.contains(HIDDEN) || value == "[hidden]" || is_stars
 }
 
 impl fmt::Debug for Config {

@@ -9,7 +9,6 @@ mod connector;
 pub mod file;
 mod plugins;
 mod rest;
-mod secrets;
 mod waiting;
 
 pub use config::{Config, Difference};

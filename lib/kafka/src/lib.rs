@@ -1,7 +1,7 @@
 //! Facts and rules of Apache Kafka that several parts of the program need, so that they cannot disagree.
 //!
 //! - Versions: [`release`], [`features`], and the [`profile`] of a connected cluster with its [`rules`].
-//! - Settings: [`configs`], [`properties`], [`listener`] and [`secret_keys`].
+//! - Settings: [`configs`], [`properties`], [`listener`] and [`secrets`].
 //! - Security: [`acl`], [`sasl`], [`scram`], [`jaas`], [`principal_rules`] and [`quota`].
 //! - Names and patterns: [`topic_name`] and [`re2`].
 //! - Checks of a cluster: [`finding`].
@@ -26,7 +26,7 @@ pub mod release;
 pub mod rules;
 pub mod sasl;
 pub mod scram;
-pub mod secret_keys;
+pub mod secrets;
 pub mod throttle_keys;
 pub mod topic_name;
 mod wire_enum;

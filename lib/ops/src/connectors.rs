@@ -84,14 +84,13 @@ impl ConnectorAction {
 
     /// Returns the entry for the journal, if the action can be undone.
     pub fn undo(&self) -> Option<ConnectorChange> {
-        if !self.lost_secrets().is_empty() {
-            return None;
-        }
         match self {
             Self::Create(config, _) => Some(ConnectorChange::Created { config: config.masked() }),
-            Self::Configure { current, config } => {
-                Some(ConnectorChange::Configured { before: current.config.masked(), after: config.masked() })
-            }
+            Self::Configure { current, config } => Some(ConnectorChange::Configured {
+                before: current.config.masked(),
+                after: config.masked(),
+                lost_secrets: self.lost_secrets(),
+            }),
             Self::SetState { before, after } if before != after => {
                 Some(ConnectorChange::State { before: *before, after: *after })
             }

@@ -8,6 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
 use kr_client::RecordRef;
+use kr_client::options::secret::shown_config;
 use kr_wire::display_value::DisplayValue;
 use kr_wire::group_records::GroupRecord;
 use kr_wire::metadata_records::MetadataRecord;
@@ -102,7 +103,7 @@ fn decode(record: &RecordRef<'_>) -> Decoded {
     let found = match &**record.topic {
         "__cluster_metadata" => {
             let decoded = MetadataRecord::decode(record.value.unwrap_or_default());
-            decoded.map(|(record, _)| Some((record.name(), Value::Null, tree(record.show()))))
+            decoded.map(|(record, _)| Some((record.name(), Value::Null, tree(without_secret(record).show()))))
         }
         topic => {
             let Some(key) = record.key else { return raw("the record has no key".to_owned()) };
@@ -124,6 +125,13 @@ fn decode(record: &RecordRef<'_>) -> Decoded {
         Ok(None) => raw("unknown record type".to_owned()),
         Err(error) => raw(error.to_string()),
     }
+}
+
+fn without_secret(mut record: MetadataRecord) -> MetadataRecord {
+    if let MetadataRecord::Config(config) = &mut record {
+        config.value = shown_config(config).map(str::to_owned);
+    }
+    record
 }
 
 fn tree(shown: DisplayValue) -> Value {

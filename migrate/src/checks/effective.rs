@@ -4,8 +4,8 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::listener::Listener;
-use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys};
-use kr_kafka::secret_keys::is_secret;
+use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder};
+use kr_kafka::secrets::is_secret_config;
 
 use super::{Check, Facts, Input, Rule, registered, some};
 use crate::config::effective::{
@@ -190,7 +190,7 @@ fn change(key: &str, before: &Properties, after: &Properties) -> Option<String> 
 
     let shown =
         |value: Option<String>| value.filter(|value| !value.is_empty()).unwrap_or("not set".to_owned());
-    let may_show_values = keys::is_known(key) && !is_secret(key) && !key.ends_with(".url");
+    let may_show_values = !old.iter().chain(&new).any(|value| is_secret_config(key, value));
     Some(if may_show_values {
         format!("{key} changes from {} to {}", shown(old), shown(new))
     } else if new.is_none() {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{Properties, keys};
 use kr_kafka::release::Release;
-use kr_kafka::secret_keys::is_secret;
+use kr_kafka::secrets::is_password_config;
 
 use super::properties::resolved;
 use super::software::Software;
@@ -237,7 +237,8 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
         }
 
         if !unchecked.is_empty() {
-            let severity = if unchecked.iter().all(|key| is_secret(key)) { Information } else { Warning };
+            let severity =
+                if unchecked.iter().all(|key| is_password_config(key)) { Information } else { Warning };
             found.push(Symptom::of(&node.name, format!("not checked: {}", some(unchecked))).at(severity));
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix};
-use kr_kafka::secret_keys::is_secret;
+use kr_kafka::secrets::is_secret_config;
 
 use super::canonical::{canonical_key, canonical_spelling, canonical_value};
 use super::confluent::LINK_METADATA;
@@ -45,11 +45,9 @@ impl Difference {
     /// Describes the value of the first configuration, and that of the other one at a place. Shows no secret.
     pub(crate) fn describe(&self, place: &str) -> String {
         let key = self.key.as_str();
-        let is_public = keys::is_known(key) && !is_secret(key) && !key.ends_with(".url")
-            || [SUPER_USERS, ALLOW_EVERYONE].contains(&key);
         let [own, other] = self.values.each_ref().map(|value| match value.as_deref() {
             None => "not set",
-            Some(value) if is_public && value != HIDDEN => value,
+            Some(value) if !is_secret_config(key, value) && value != HIDDEN => value,
             Some(_) => "set",
         });
         if own == other {

@@ -9,12 +9,15 @@ use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
 use kr_connect::Connect;
 use kr_ops::send::Target;
 use kr_ops::topic::connectors::Workers;
+use kr_ops::undo::connector_secrets::SuppliedSecrets;
+use kr_ops::undo::connectors::ConnectorUndo;
 use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data_of};
 use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::value::RestoredValue;
 use kr_ops::undo::{connectors, intent, parts, registry};
 use kr_registry::Registry;
 
+use super::secrets;
 use crate::change::journal::entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
@@ -34,6 +37,9 @@ pub struct ApplyArgs {
     /// Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
     #[arg(long = "unsafe", alias = "anyway")]
     anyway: bool,
+    /// Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
+    #[arg(long = "secret", value_name = "CONNECTOR:KEY=REF")]
+    secrets: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -81,8 +87,9 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
         return print(Report::of(values), context);
     }
     if let UndoData::Connectors { urls, changes } = &undo {
-        let (values, _) = connectors::plan(&select_workers(&entry, urls, context)?, changes).await?;
-        return print(Report::of(values), context);
+        let connect = select_workers(&entry, urls, context)?;
+        let planned = connectors::plan(&connect, &entry.id, changes, &SuppliedSecrets::new()).await?;
+        return print(Report { failures: planned.incomplete, ..Report::of(planned.values) }, context);
     }
     check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
@@ -95,6 +102,10 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entry = find_change_to_undo(&args.id, context)?;
     let undo = undo_data_of(&entry)?;
+    if !args.secrets.is_empty() && !matches!(undo, UndoData::Connectors { .. }) {
+        return Err(CliError::usage(format!("{} has changed no connector", entry.id)).hint("omit --secret"));
+    }
+
     match &undo {
         UndoData::Registry { urls, changes } => {
             let selected = select_registry(&entry, urls, context)?;
@@ -233,7 +244,9 @@ async fn apply_to_connectors(
 ) -> Result<Exit, CliError> {
     // A port forward can give other workers the same address.
     check_cluster(entry, connect.worker().await.ok().and_then(|worker| worker.kafka_cluster_id))?;
-    let (items, steps) = connectors::plan(connect, changes).await?;
+    let supplied = secrets::resolve(&args.secrets, changes, context)?;
+    let ConnectorUndo { values: items, steps, mut incomplete } =
+        connectors::plan(connect, &entry.id, changes, &supplied).await?;
     if !args.anyway {
         check_unchanged(entry, &items)?;
     }
@@ -245,10 +258,13 @@ async fn apply_to_connectors(
         change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
             let is_of =
                 |value: &RestoredValue, name: &str| value.object == Target::Connector(name.to_owned());
+            // These failures keep the change open, so that a later undo can restore the secrets.
+            report.failures.append(&mut incomplete);
             change::connectors::send(context, connect, &actions, report, is_of).await
         })
         .await?;
     }
+    report.failures.append(&mut incomplete);
     print(report, context)
 }
 

@@ -4,6 +4,7 @@
 //! rejected, because it would revert their change as well.
 
 mod apply;
+mod secrets;
 
 use kr_client::journal::JournalEntry;
 

@@ -17,6 +17,7 @@ use std::path::PathBuf;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
 use kr_client::options::properties::is_secret;
+use kr_kafka::secrets::redact;
 use kr_text::shell;
 
 use crate::parse::tree;
@@ -164,7 +165,7 @@ fn help_hint(line: &SplitLine<'_>) -> String {
 fn shown_word(word: &str) -> String {
     let key = word.strip_prefix("--property=").or_else(|| word.strip_prefix("-X")).unwrap_or(word);
     match key.split_once('=') {
-        Some((key, value)) if is_secret(key) || value.contains("password=") => {
+        Some((key, value)) if is_secret(key) || redact(value) != value => {
             shell::word(&word[..word.len() - value.len()]) + "SECRET"
         }
         _ => shell::word(word),

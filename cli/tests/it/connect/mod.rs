@@ -1,7 +1,7 @@
 //! `kr connect`, and connectors in the diagnosis, against a fake worker and a fake cluster.
 
 mod topic_users;
-mod worker;
+pub mod worker;
 
 use std::fs;
 
@@ -177,7 +177,7 @@ fn masked_value_is_never_written_back() {
 }
 
 #[test]
-fn deletion_is_undone_unless_the_config_has_a_secret() {
+fn deletion_is_undone_with_config_and_state() {
     let project = Project::new();
     let before = project.config("mirror");
     project.expect("connect delete mirror", 6, "confirmation required");
@@ -188,8 +188,64 @@ fn deletion_is_undone_unless_the_config_has_a_secret() {
         (project.config("mirror"), project.run("connect list --state paused -o name").stdout),
         (before, "mirror\n".to_owned())
     );
+}
 
-    project.expect("connect delete archive --yes", 0, "`kr undo` cannot restore connector \"archive\"");
+#[test]
+fn references_to_secrets_do_not_block_an_undo() {
+    let project = Project::new();
+    project.add(
+        "bank",
+        json!({
+            "sasl.jaas.config": "PlainLoginModule required username=\"a\" password=\"${file:/s:password}\";",
+            "basic.auth.user.info": "${file:/s:user}:${file:/s:password}",
+            "url": "db://ann:${env:PASSWORD}@db",
+        }),
+    );
+    let before = project.config("bank");
+
+    assert!(!project.run("connect delete bank --yes").page().contains("cannot restore"));
+    project.expect("undo apply last", 0, "running");
+    assert_eq!(project.config("bank"), before);
+}
+
+#[test]
+fn deleted_connector_is_restored_with_a_supplied_secret() {
+    let project = Project::new();
+    let before = project.config("archive");
+    project.write("secret", SECRET);
+    project.expect(
+        "connect delete archive mirror --yes",
+        0,
+        "`kr undo` cannot restore connector \"archive\"",
+    );
+    let undo = format!("undo apply {}", project.run("journal -o name").stdout.trim());
+
+    project.expect(&undo, 1, "archive:password=prompt:");
+    assert!(project.config("archive").is_null() && project.config("mirror").is_object());
+
+    project.expect(&format!("{undo} --secret archive:password={SECRET}"), 2, "needs a reference");
+    project.expect(&format!("{undo} --secret {SECRET}"), 2, "use one of archive:password");
+    project.expect(&format!("{undo} --secret archive:password=file:~/secret"), 0, "running");
+    assert_eq!(project.config("archive"), before);
+}
+
+#[test]
+fn changed_secret_does_not_block_the_undo_of_other_keys() {
+    let project = Project::new();
+    let before = project.config("archive");
+    project.write("secret", SECRET);
+    project
+        .write("a.properties", "name=archive\nconnector.class=FileStreamSink\nfile=/out\npassword=newer\n");
+    project.expect("connect apply ~/a.properties --yes", 0, "updated");
+    let undo = format!("undo apply {} --yes", project.run("journal -o name").stdout.trim());
+
+    project.expect(&undo, 1, "without the earlier value of password");
+    assert_eq!(project.config("archive")["file"], before["file"]);
+    assert_eq!(project.config("archive")["password"], "newer");
+
+    project.expect(&format!("{undo} --secret archive:password=file:~/secret"), 0, "password=(hidden)");
+    assert_eq!(project.config("archive"), before);
+    project.expect(&undo, 1, "already undone");
 }
 
 #[test]

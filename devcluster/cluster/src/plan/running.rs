@@ -4,8 +4,8 @@
 
 use std::net::IpAddr;
 
-use kr_client::options::secret::is_secret_name;
 use kr_kafka::features::KRAFT_VERSION;
+use kr_kafka::secrets::is_secret_config;
 use kr_node::Roles;
 use kr_text::count::counted;
 
@@ -155,7 +155,7 @@ fn other_property(spec: &Spec, state: &State) -> Option<(String, String)> {
             .map(move |(name, value)| (format!("{id}:"), name, value, own.and_then(|own| own.get(name))))
     });
     let (node, name, value, has) = of_all.chain(of_nodes).find(|(_, _, value, has)| *has != Some(*value))?;
-    if is_secret_name(name) {
+    if is_secret_config(name, value) || has.is_some_and(|has| is_secret_config(name, has)) {
         return Some((format!("--set {node}{name}"), " with another value".to_owned()));
     }
     let has = has.map_or_else(|| " without it".to_owned(), |has| format!(" with {name}={has}"));

@@ -8,6 +8,7 @@ use std::net::IpAddr;
 use kr_client::options::secret::is_secret_name;
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
+use kr_kafka::secrets::has_secret_url;
 use kr_text::env_file::Variables;
 
 use super::variables::{Vendor, is_for_kafka};
@@ -123,7 +124,8 @@ pub(super) fn refusal(evidence: String, settings: &Properties, variables: &Varia
     );
     service += &format!("    environment:\n      KR_DEV_OPTIONS: \"--nodes {brokers}\"\n");
     for (name, value) in environment {
-        let is_secret = is_secret_name(&name) || value.to_lowercase().contains("password");
+        let is_secret =
+            is_secret_name(&name) || has_secret_url(&value) || value.to_lowercase().contains("password");
         service += &if is_secret {
             format!("      {name}: # copy the value from your file\n")
         } else {

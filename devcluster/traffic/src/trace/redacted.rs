@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::consumer_protocol::{decode_assignment, decode_subscription};
-use kr_kafka::configs::{CLIENT_METRICS_KEYS, GROUP_KEYS, broker_key, listener_key, topic_key};
+use kr_kafka::secrets::is_secret_config;
 use kr_wire::display_value::DisplayValue;
 use kr_wire::ids::{TopicId, parse_uuid_text};
 use serde_json::{Map, Value, json};
@@ -64,7 +64,7 @@ impl<'a> Redactor<'a> {
                 }
                 ("metadata" | "member_metadata", DisplayValue::Bytes(bytes)) => subscription(&bytes),
                 ("assignment" | "member_assignment", DisplayValue::Bytes(bytes)) => assignment(&bytes),
-                ("value", DisplayValue::Text(_)) if !object.get("name").is_some_and(is_harmless_config) => {
+                ("value", DisplayValue::Text(text)) if is_secret_config(config_name(&object), &text) => {
                     self.has_hidden_value = true;
                     HIDDEN.into()
                 }
@@ -90,11 +90,8 @@ impl<'a> Redactor<'a> {
     }
 }
 
-fn is_harmless_config(name: &Value) -> bool {
-    let name = name.as_str().unwrap_or_default();
-    let of_resource = || GROUP_KEYS.iter().chain(CLIENT_METRICS_KEYS).find(|key| key.name == name);
-    let key = broker_key(listener_key(name).unwrap_or(name)).or_else(|| topic_key(name)).or_else(of_resource);
-    key.is_some_and(|key| !key.is_sensitive())
+fn config_name(object: &Map<String, Value>) -> &str {
+    object.get("name").and_then(Value::as_str).unwrap_or_default()
 }
 
 /// Returns the topics of a subscription. The data of other protocols, such as that of Kafka Connect, is hidden.

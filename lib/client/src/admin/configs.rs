@@ -5,6 +5,7 @@ use std::fmt;
 
 use kafka_protocol::messages::DescribeConfigsRequest;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use kr_kafka::secrets::has_secret_url;
 use kr_kafka::wire_enum;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
@@ -275,7 +276,21 @@ fn entries(target: &ConfigTarget, result: DescribeConfigsResult) -> Result<Vec<C
     check_code(what, result.error_code, result.error_message.as_ref())?;
     let mut entries: Vec<ConfigEntry> = result.configs.into_iter().map(entry).collect();
     entries.sort_by(|a, b| a.name.cmp(&b.name));
+    if matches!(target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault) {
+        entries.iter_mut().for_each(hide_secret_urls);
+    }
     Ok(entries)
+}
+
+/// Treats a config as secret if it has a URL with a login. Brokers hide only passwords and the keys that they do not know.
+fn hide_secret_urls(entry: &mut ConfigEntry) {
+    let of_synonyms = entry.synonyms.iter_mut().map(|synonym| &mut synonym.value);
+    for value in of_synonyms.chain([&mut entry.value]) {
+        if value.as_deref().is_some_and(has_secret_url) {
+            *value = None;
+            entry.is_sensitive = true;
+        }
+    }
 }
 
 fn entry(config: DescribeConfigsResourceResult) -> ConfigEntry {

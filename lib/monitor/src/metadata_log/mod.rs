@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_client::admin::{LogBatch, TopicPartition};
+use kr_kafka::secrets::shown_config;
 use kr_wire::batch::{Batch, BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
@@ -24,9 +25,6 @@ use partition::{Nodes, PartitionState, Reassignments};
 /// `ConfigResource.Type` of topics and brokers.
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
-
-/// Parts of the names of broker configs whose values must not be shown.
-const SECRET: [&str; 5] = ["password", "secret", "jaas", "keystore.key", "certificate.chain"];
 
 #[derive(Clone, Debug)]
 struct TopicState {
@@ -521,12 +519,10 @@ fn config(record: &ConfigRecord) -> Change {
         (32, name) => format!("group {name}"),
         (other, name) => format!("resource {other} {name}"),
     };
-    let is_secret = record.resource_type != TOPIC && SECRET.iter().any(|part| record.name.contains(part));
-    let value = record.value.as_deref().map(|value| if is_secret { "(hidden)" } else { value });
     Change::Config {
         resource: resource.into(),
         key: record.name.as_str().into(),
-        value: value.map(Arc::from),
+        value: shown_config(record).map(Arc::from),
     }
 }
 

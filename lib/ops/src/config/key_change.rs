@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget};
 use kr_client::undo::ConfigsBefore;
 use kr_kafka::configs::{TOPIC_KEYS, is_same_value, normal_form};
-use kr_kafka::secret_keys::is_secret;
+use kr_kafka::secrets::{has_secret_url, is_harmless_config, is_password_config};
 use kr_wire::ids::NodeId;
 
 /// Function that returns the name of a resource for messages and failures.
@@ -60,12 +60,14 @@ impl KeyChange {
         let entry = configs.iter().find(|entry| entry.name == edit.name);
         let own = target.own_source();
         let own_before = entry.and_then(|entry| own_value(entry, own));
-        let is_sensitive = entry.map_or_else(|| is_secret(&edit.name), |entry| entry.is_sensitive);
         let base = match &own_before {
             Some(value) => value.clone(),
             None => entry.and_then(built_in_default),
         };
         let own_after = edit.op.applied_to(base.as_deref()).map(|value| normal_form(&edit.name, &value));
+        let is_sensitive =
+            is_secret_key(target, &edit.name, entry) || own_after.as_deref().is_some_and(has_secret_url);
+
         let in_other_unit = || in_other_unit(&edit.name, configs);
         let otherwise = || entry.and_then(|entry| fallback(entry, own)).map(|(value, _)| value);
         Self {
@@ -83,6 +85,12 @@ impl KeyChange {
             is_known: entry.is_some(),
             is_sensitive,
         }
+    }
+
+    /// Returns true if an undo cannot revert the edit: it concerns a password, or replaces a hidden value.
+    pub fn is_irreversible(&self) -> bool {
+        let replaces_hidden_value = self.is_set && self.own_before.is_none();
+        self.is_sensitive && (replaces_hidden_value || is_password_config(&self.key))
     }
 
     /// Returns true if the edit has no effect: neither the value nor its source changes, and no file is loaded.
@@ -135,6 +143,15 @@ impl KeyChange {
                 .as_ref()
                 .zip(foreseen)
                 .is_some_and(|(now, foreseen)| is_same_value(now, &foreseen))
+    }
+}
+
+/// Returns true if the values of a config are secret. A broker that reports the config also knows the keys of its vendor.
+fn is_secret_key(target: &ConfigTarget, key: &str, reported: Option<&ConfigEntry>) -> bool {
+    match (reported, target) {
+        (Some(entry), _) => entry.is_sensitive,
+        (None, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault) => !is_harmless_config(key),
+        (None, _) => is_password_config(key),
     }
 }
 

@@ -8,6 +8,7 @@ use kr_client::admin::{
 };
 use kr_client::undo::{AclEntry, ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::scram::ScramMechanism;
+use kr_kafka::secrets::HIDDEN;
 
 use super::{Sent, Target};
 use crate::change::{Change, DeletedGroup, GroupOffsets, NewCredential};
@@ -110,7 +111,7 @@ fn of_configs(changes: &[KeyChange], is_changed: IsChanged<'_>) -> Vec<UndoData>
     let mut resources = BTreeMap::<&ConfigTarget, ConfigsBefore>::new();
     let mut secrets = Vec::new();
     for change in changes.iter().filter(is_made) {
-        if change.is_sensitive {
+        if change.is_irreversible() {
             secrets.push(format!("{} of {}", change.key, change.target));
             continue;
         }
@@ -120,7 +121,8 @@ fn of_configs(changes: &[KeyChange], is_changed: IsChanged<'_>) -> Vec<UndoData>
             ConfigsBefore { resource_type, name, before: BTreeMap::new(), after: BTreeMap::new() }
         });
         resource.before.insert(change.key.clone(), change.own_before.clone());
-        resource.after.insert(change.key.clone(), change.own_after.clone());
+        let after = change.own_after.as_deref().map(|value| if change.is_sensitive { HIDDEN } else { value });
+        resource.after.insert(change.key.clone(), after.map(str::to_owned));
     }
 
     let configs = UndoData::Configs { resources: resources.into_values().collect() };

@@ -7,36 +7,63 @@ use kr_connect::{Config, Connect, Connector, State};
 use kr_text::count::counted;
 use kr_text::shell::operand;
 
+use super::connector_secrets::{EarlierConfig, SuppliedSecrets, earlier_config, failure};
 use super::value::RestoredValue;
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 use crate::error::OpsError;
+use crate::report::Failure;
 use crate::send::Target;
 
 const ABSENT: &str = "(absent)";
 
 /// Undo of one connector.
+#[derive(Default)]
 struct Restoration {
     now: String,
     then: String,
     is_as_left: bool,
     /// `None` if nothing is left to do.
     action: Option<ConnectorAction>,
+    /// Keys whose earlier secrets are unknown.
+    missing: Vec<String>,
 }
 
-/// Returns the values that an undo restores, and its steps.
+/// Undo of a change of connectors.
+#[derive(Default)]
+pub struct ConnectorUndo {
+    /// Values that it restores.
+    pub values: Vec<RestoredValue>,
+    /// Actions that restore them.
+    pub steps: ConnectorSteps,
+    /// Connectors that need secrets from the user. An existing one still gets its other keys back.
+    pub incomplete: Vec<Failure>,
+}
+
+/// Plans the undo of the change with this id.
 pub async fn plan(
     connect: &Connect,
+    id: &str,
     changes: &BTreeMap<String, ConnectorChange>,
-) -> Result<(Vec<RestoredValue>, ConnectorSteps), OpsError> {
-    let mut values = Vec::new();
-    let mut steps = ConnectorSteps::default();
+    supplied: &SuppliedSecrets,
+) -> Result<ConnectorUndo, OpsError> {
+    let mut undo = ConnectorUndo::default();
     for (name, change) in changes {
-        let Restoration { now, then, is_as_left, action } = restoration(connect, name, change).await?;
+        let Restoration { now, then, is_as_left, action, missing } =
+            restoration(connect, name, change, supplied).await?;
         let object = Target::Connector(name.clone());
-        values.push(RestoredValue { target: format!("connector {name}"), object, now, then, is_as_left });
-        steps.actions.extend(action.map(|action| (name.clone(), action)));
+        undo.values.push(RestoredValue {
+            target: format!("connector {name}"),
+            object,
+            now,
+            then,
+            is_as_left,
+        });
+        undo.steps.actions.extend(action.map(|action| (name.clone(), action)));
+        if !missing.is_empty() {
+            undo.incomplete.push(failure(id, name, &missing));
+        }
     }
-    Ok((values, steps))
+    Ok(undo)
 }
 
 /// Compares a connector with a change in the journal, and returns the action that reverts the change. `is_as_left` in the
@@ -45,8 +72,11 @@ async fn restoration(
     connect: &Connect,
     name: &str,
     change: &ConnectorChange,
+    supplied: &SuppliedSecrets,
 ) -> Result<Restoration, OpsError> {
-    let Some(current) = connect.find(name).await? else { return restoration_of_absent(name, change) };
+    let Some(current) = connect.find(name).await? else {
+        return restoration_of_absent(name, change, supplied);
+    };
 
     Ok(match change {
         ConnectorChange::Created { config } => Restoration {
@@ -54,13 +84,22 @@ async fn restoration(
             then: ABSENT.to_owned(),
             is_as_left: has_config(&current, config),
             action: Some(ConnectorAction::Delete(current.into())),
+            missing: Vec::new(),
         },
-        ConnectorChange::Configured { before, after } => {
-            Restoration { is_as_left: has_config(&current, after), ..of_config(current, before)? }
+        ConnectorChange::Configured { before, after, lost_secrets } => {
+            let earlier = earlier_config(name, before, lost_secrets, &current.config, supplied);
+            // An earlier undo may have restored everything but the secrets.
+            let lacks_only_secrets =
+                current.config.differences(&earlier.config).iter().all(|one| lost_secrets.contains(&one.key));
+            Restoration {
+                is_as_left: has_config(&current, after) || lacks_only_secrets,
+                ..of_config(current, earlier)
+            }
         }
-        // Someone has created a connector with this name since.
+        // Someone, or an earlier undo, has created a connector with this name since.
         ConnectorChange::Deleted { config, .. } => {
-            Restoration { is_as_left: false, ..of_config(current, config)? }
+            let earlier = earlier_config(name, config, &[], &current.config, supplied);
+            of_config(current, earlier)
         }
         ConnectorChange::State { before, after } => {
             let state = current.target();
@@ -69,6 +108,7 @@ async fn restoration(
                 then: before.name().to_owned(),
                 is_as_left: state == *after,
                 action: Some(ConnectorAction::SetState { before: state, after: *before }),
+                missing: Vec::new(),
             }
         }
         ConnectorChange::OffsetsReset { before } => {
@@ -79,21 +119,39 @@ async fn restoration(
                 then: counted(before.len(), "offset"),
                 is_as_left: offset_count == 0,
                 action: Some(ConnectorAction::SetOffsets(before.clone())),
+                missing: Vec::new(),
             }
         }
     })
 }
 
 /// Returns the undo for a connector that does not exist. Fails unless the change has created or deleted it.
-fn restoration_of_absent(name: &str, change: &ConnectorChange) -> Result<Restoration, OpsError> {
-    let (then, action) = match change {
-        ConnectorChange::Created { .. } => (ABSENT, None),
-        ConnectorChange::Deleted { config, state } => {
-            (state.name(), Some(ConnectorAction::Create(unmasked(name, config, None)?, *state)))
-        }
+fn restoration_of_absent(
+    name: &str,
+    change: &ConnectorChange,
+    supplied: &SuppliedSecrets,
+) -> Result<Restoration, OpsError> {
+    let stays_absent = Restoration {
+        now: ABSENT.to_owned(),
+        then: ABSENT.to_owned(),
+        is_as_left: true,
+        ..Restoration::default()
+    };
+    let (masked, state) = match change {
+        ConnectorChange::Created { .. } => return Ok(stays_absent),
+        ConnectorChange::Deleted { config, state } => (config, *state),
         _ => return Err(Connect::missing(name).into()),
     };
-    Ok(Restoration { now: ABSENT.to_owned(), then: then.to_owned(), is_as_left: true, action })
+
+    let EarlierConfig { config, missing } = earlier_config(name, masked, &[], &Config::default(), supplied);
+    if !missing.is_empty() {
+        return Ok(Restoration { missing, ..stays_absent });
+    }
+    Ok(Restoration {
+        then: state.name().to_owned(),
+        action: Some(ConnectorAction::Create(config, state)),
+        ..stays_absent
+    })
 }
 
 /// Returns an error unless a connector is stopped, which a change of its offsets needs.
@@ -115,21 +173,10 @@ fn has_config(connector: &Connector, masked: &BTreeMap<String, String>) -> bool 
     config.is_ok_and(|config| connector.config.differences(&config).is_empty())
 }
 
-fn unmasked(
-    name: &str,
-    masked: &BTreeMap<String, String>,
-    current: Option<&Config>,
-) -> Result<Config, OpsError> {
-    Config::new(masked.clone()).unmasked(current).map_err(|key| {
-        OpsError::failed(format!(
-            "cannot restore connector \"{name}\": the journal does not have the secret in {key}"
-        ))
-        .hint("apply its earlier file with `kr connect apply`")
-    })
-}
+fn of_config(mut current: Connector, earlier: EarlierConfig) -> Restoration {
+    let EarlierConfig { mut config, missing } = earlier;
+    config.share_password_keys(&mut current.config);
 
-fn of_config(current: Connector, masked: &BTreeMap<String, String>) -> Result<Restoration, OpsError> {
-    let config = unmasked(&current.name, masked, Some(&current.config))?;
     let differences = current.config.differences(&config);
     let now: Vec<String> =
         differences.iter().filter_map(|one| Some(format!("{}={}", one.key, one.before.as_ref()?))).collect();
@@ -138,5 +185,5 @@ fn of_config(current: Connector, masked: &BTreeMap<String, String>) -> Result<Re
 
     let action =
         (!differences.is_empty()).then(|| ConnectorAction::Configure { current: current.into(), config });
-    Ok(Restoration { now: now.join(", "), then: then.join(", "), is_as_left: true, action })
+    Restoration { now: now.join(", "), then: then.join(", "), is_as_left: action.is_none(), action, missing }
 }

@@ -4,6 +4,7 @@
 //! reviewed and sent. The other files handle one kind of change each.
 
 mod acls;
+pub mod connector_secrets;
 pub mod connectors;
 mod credentials;
 pub mod entry;

@@ -1,0 +1,27 @@
+//! The rule for secrets, for all output, events, logs, recordings, exports and the journal.
+//!
+//! Code that reads a value applies the rule at once, so that the code that prints or stores it never has the secret.
+//!
+//! | origin of the value | hidden | function |
+//! |---|---|---|
+//! | config of a broker | unless its key is known to be harmless | [`is_secret_config`] |
+//! | setting of a connector | if its name or its plugin indicates a secret | [`masked_setting`] |
+//! | any text | logins, secret parameters and private keys | [`redact`] |
+//!
+//! A reference to a config provider, such as `${file:/secrets:password}`, is no secret.
+
+mod configs;
+mod names;
+mod references;
+mod settings;
+#[cfg(test)]
+mod tests;
+mod text;
+
+pub use configs::{has_secret_url, is_harmless_config, is_password_config, is_secret_config, shown_config};
+pub use names::{is_secret_jaas_option, is_secret_name};
+pub use settings::{masked_setting, secrets_of_setting};
+pub use text::{redact, redact_with};
+
+/// Placeholder for a secret in output.
+pub const HIDDEN: &str = "(hidden)";
