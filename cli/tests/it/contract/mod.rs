@@ -11,6 +11,7 @@ mod names;
 mod pasted_comment;
 mod refusal;
 mod rows;
+mod secrets;
 mod siblings;
 mod tables;
 
