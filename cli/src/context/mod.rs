@@ -26,6 +26,7 @@ use kr_client::login_history::LoginHistory;
 use kr_client::options::service::Service;
 use kr_client::options::{Deadline, Needs, Tunnel};
 use kr_client::safety::{Guard, Operation};
+use kr_client::unanswered::UnansweredRequests;
 use kr_client::{Client, Options, Route};
 use kr_connect::Connect;
 use kr_kafka::properties::Properties;
@@ -106,6 +107,8 @@ pub struct Context {
     resolved_options: Option<Options>,
     /// Outcomes of all logins, because `--watch` resolves the options of other clusters again for each run.
     logins: LoginHistory,
+    /// Requests of all clients that may still occupy brokers.
+    pub(crate) unanswered: UnansweredRequests,
     /// Clients of other clusters, by the name that the user gave.
     other_clients: Vec<(String, Client)>,
     /// Gaps in the data that the command has read, each with true if the user was told.
@@ -150,6 +153,7 @@ impl Context {
             connect: None,
             resolved_options: None,
             logins: LoginHistory::default(),
+            unanswered: UnansweredRequests::default(),
             other_clients: Vec::new(),
             incomplete: Vec::new(),
         }
@@ -330,7 +334,7 @@ impl Context {
         for warning in warnings {
             self.note(&format!("warning: {warning}"));
         }
-        Ok(Options { logins: self.logins.clone(), ..options })
+        Ok(Options { logins: self.logins.clone(), unanswered: self.unanswered.clone(), ..options })
     }
 
     /// Returns the client for producing, consuming or joining a group. These operations need no confirmation, but are

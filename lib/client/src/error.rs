@@ -114,6 +114,14 @@ pub enum Error {
         /// Time waited.
         after: Duration,
     },
+    /// A request that needs ZooKeeper was not answered in time, or was held back because an earlier one is unanswered.
+    #[error("{address} does not answer {api}, probably because ZooKeeper is down")]
+    WaitsForZooKeeper {
+        /// Address of the broker.
+        address: Address,
+        /// Name of the API.
+        api: &'static str,
+    },
     /// The response arrives too slowly, so the connection was closed.
     #[error("{address} responds too slowly: {bytes} bytes in {} s", after.as_secs())]
     TooSlow {
@@ -276,6 +284,7 @@ impl Error {
     pub fn may_have_been_done(&self) -> bool {
         match self {
             Self::NoAnswer { .. }
+            | Self::WaitsForZooKeeper { .. }
             | Self::TooSlow { .. }
             | Self::Disconnected { .. }
             | Self::Malformed { .. }
@@ -320,7 +329,10 @@ impl Error {
             | Self::OtherCluster(_)
             | Self::WrongBroker { .. }
             | Self::NotABroker { .. } => ErrorClass::Unreachable,
-            Self::TimedOut { .. } | Self::NoAnswer { .. } | Self::TooSlow { .. } => ErrorClass::TimedOut,
+            Self::TimedOut { .. }
+            | Self::NoAnswer { .. }
+            | Self::WaitsForZooKeeper { .. }
+            | Self::TooSlow { .. } => ErrorClass::TimedOut,
             Self::Malformed { .. }
             | Self::InvalidResponse { .. }
             | Self::Unsupported { .. }
@@ -350,8 +362,8 @@ impl Error {
                 "only the active controller knows this, and there is none without a majority of the controllers; \
                  if it is only slow, allow more time with --timeout",
             ),
-            Self::NoAnswer { api: "DescribeConfigs" | "CreateTopics", .. } => Some(
-                "if the cluster uses ZooKeeper, check that it runs, because brokers cannot answer this without it; \
+            Self::WaitsForZooKeeper { .. } => Some(
+                "check ZooKeeper before you try again, because each attempt blocks a thread of the broker until it is back; \
                  if the broker is only slow, allow more time with --timeout",
             ),
             Self::NoAnswer { .. } => Some("if the broker is only slow, allow more time with --timeout"),

@@ -14,6 +14,7 @@
 //! - **A retry may repeat a change.** If a response is lost, the request is sent again, as Kafka's own admin client
 //!   does. A topic that was already created then "already exists". The exception is the idempotent [`Producer`], which
 //!   writes its records once and in order, even if the leader changes.
+//! - **Unanswered requests at a broker are bounded.** One that has timed out still counts ([`unanswered`]).
 //! - **A rejected password or key is not repeated.** [`login_history`] has the rule.
 //! - **Changes cannot bypass the safety rules.** Every request that changes something is checked by [`safety::Guard`].
 //! - **Data from a cluster is not trusted.** `kr-wire` limits sizes, counts and nesting before it decodes anything.
@@ -22,6 +23,7 @@
 mod aborted;
 pub mod admin;
 mod attempt;
+mod blocking;
 mod bootstrap;
 pub mod calls;
 pub mod cluster_view;
@@ -53,6 +55,7 @@ pub mod tap;
 mod task_set;
 mod topic_naming;
 mod topic_partition;
+pub mod unanswered;
 pub mod undo;
 pub mod versions;
 

@@ -1,6 +1,7 @@
 //! Open connections by address and purpose. They are opened on first use and replaced after a failure.
 
 use std::collections::BTreeMap;
+use std::io::ErrorKind;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -20,6 +21,8 @@ pub enum ConnectionUse {
     Control,
     /// Requests that a broker forwards to the controller, and that may wait there.
     Forwarded,
+    /// Requests for which a broker waits for ZooKeeper.
+    ZooKeeper,
     /// Produce.
     Produce,
     /// Repeated Produce requests, which may wait for replicas that are down.
@@ -67,6 +70,10 @@ impl Pool {
             match made.await {
                 Ok(connection) => Ok(Arc::clone(connection)),
                 Err(error) => {
+                    if matches!(&error, Error::Connect { source, .. } if source.kind() == ErrorKind::ConnectionRefused)
+                    {
+                        options.unanswered.at(address, &options.tunnel).note_stopped();
+                    }
                     self.note_failure(address);
                     Err(error)
                 }
@@ -143,7 +150,7 @@ impl Pool {
 }
 
 /// Locks a map, even after a panic of another thread: the maps are never left in an invalid state.
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 

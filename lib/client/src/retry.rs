@@ -43,6 +43,7 @@ pub fn after(error: &Error, attempt: u32) -> RetryDecision {
         Error::Connect { .. }
         | Error::Disconnected { .. }
         | Error::NoAnswer { .. }
+        | Error::WaitsForZooKeeper { .. }
         | Error::NoBroker { .. } => RetryDecision::Again(StaleCache::Metadata),
         _ => RetryDecision::GiveUp,
     }

@@ -19,6 +19,7 @@ use kr_wire::messages::FindCoordinatorResponse;
 use tokio::time::Instant;
 
 use crate::attempt::Attempt;
+use crate::blocking::Dependency;
 use crate::bootstrap::comma_separated;
 use crate::calls::{Call, EncodedBody, decode_any, of_another_api};
 use crate::cluster_view::{Broker, Partition, Topic};
@@ -299,8 +300,21 @@ impl Client {
         request: AnyRequest<'_>,
     ) -> Result<RawResponse, Error> {
         let version = connection.choose(request.key, request.name)?;
-        let answered = connection.ask(request.key, version, (request.build)(version), wait).await;
         let address = connection.address().clone();
+        let body = (request.build)(version);
+        let needs_zookeeper = body.as_ref().is_ok_and(|body| {
+            Dependency::from_request(connection.versions(), request.key, version, body)
+                == Some(Dependency::ZooKeeper)
+        });
+
+        let answered = if needs_zookeeper {
+            // Other requests would wait behind this one, and the broker would seem frozen.
+            let separate =
+                self.inner.pool.connection(&address, ConnectionUse::ZooKeeper, self.options()).await?;
+            separate.ask(request.key, version, body, wait).await
+        } else {
+            connection.ask(request.key, version, body, wait).await
+        };
         match answered {
             Ok(response) => Ok(RawResponse { response, version, address }),
             Err(error) => {

@@ -34,7 +34,10 @@ pub(super) fn request_names(
     options.timeout = TIME_LIMIT;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
     let names = runtime.block_on(async { tokio::time::timeout(TIME_LIMIT, list(listing, &options)).await });
+    // The caller holds the lock of the listing, so later completions do not repeat a request that blocks the broker.
+    runtime.block_on(options.unanswered.wait_until_repeatable());
     runtime.shutdown_background();
+
     let mut names = names.ok()??;
     names.retain(|name| !name.is_empty() && !name.contains(is_unsafe));
     names.truncate(NAMES_MAX);

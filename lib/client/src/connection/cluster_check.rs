@@ -17,6 +17,7 @@ use crate::calls::{Call, decode};
 use crate::error::Error;
 use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
 use crate::options::{Address, Options};
+use crate::unanswered::Permit;
 use crate::{BoxFuture, expected_cluster, safety};
 
 /// First version of DescribeCluster that controllers answer (KIP-919).
@@ -49,9 +50,21 @@ impl Connection {
         wait: Duration,
         encode: EncodeFrame<'a>,
     ) -> BoxFuture<'a, Result<Response, Error>> {
+        self.exchange_with_permit(key, version, wait, encode, None)
+    }
+
+    /// Sends a request that counts at the broker until it is answered, if it has a permit.
+    pub(super) fn exchange_with_permit<'a>(
+        &'a self,
+        key: i16,
+        version: i16,
+        wait: Duration,
+        encode: EncodeFrame<'a>,
+        permit: Option<Permit>,
+    ) -> BoxFuture<'a, Result<Response, Error>> {
         Box::pin(async move {
             let check = self.check_cluster(key, wait);
-            let exchange = self.exchange_unchecked(key, version, wait, encode);
+            let exchange = self.exchange_unchecked(key, version, wait, encode, permit);
             if !safety::only_reads(key) {
                 check.await?;
                 return exchange.await;
@@ -107,7 +120,7 @@ impl Connection {
         let body =
             request.encode_body(version).map_err(|source| Error::Encode { api: R::NAME, version, source })?;
         let encode = |header: &RequestHeader| Ok(message::frame_request(header, body.clone()));
-        let response = self.exchange_unchecked(R::KEY, version, wait, &encode).await?;
+        let response = self.exchange_unchecked(R::KEY, version, wait, &encode, None).await?;
         decode::<R>(self.address(), version, response.body)
     }
 }

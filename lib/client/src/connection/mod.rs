@@ -3,7 +3,7 @@
 //! Requests are sent and answered in the order of the calls. A response with another correlation id, a frame above the
 //! size limit, or a response that does not arrive in time ends the connection, and with it all pending requests. Other
 //! modules select the broker and decide about retries. If a response has a throttle time, requests wait for its end
-//! ([`throttle`]).
+//! ([`throttle`]). Requests that can block the broker need a permit ([`crate::unanswered`]).
 //!
 //! ```text
 //! exchange ──Outgoing──> writer task ──bytes──> broker
@@ -44,15 +44,17 @@ use kr_wire::messages::ApiVersionsResponse;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use crate::BoxFuture;
+use crate::blocking::Dependency;
 use crate::calls::{Call, EncodedBody, decode, our_versions};
 use crate::error::Error;
 use crate::expected_cluster::OtherCluster;
 use crate::options::{Address, Deadline, Options};
 use crate::safety::{self, Guard, Operation};
 use crate::tap::{Exchange, Tap};
+use crate::unanswered::{BrokerLoad, Permit};
 use crate::versions::NodeVersions;
 use cluster_check::PendingCheck;
 use dial::NotConnected;
@@ -83,7 +85,7 @@ const DRIP_BYTES: u64 = 50;
 /// Creates the frame of a request with the given header.
 pub type EncodeFrame<'a> = &'a (dyn Fn(&RequestHeader) -> Result<Frame, EncodeError> + Sync);
 
-/// Connection to a broker. Dropping it closes it.
+/// Connection to a broker. Dropping it closes it, once the requests that can block are answered.
 #[derive(Debug)]
 pub struct Connection {
     shared: Arc<SharedState>,
@@ -91,6 +93,7 @@ pub struct Connection {
     correlation: AtomicI32,
     client_id: String,
     guard: Arc<Guard>,
+    load: BrokerLoad,
     tap: Option<Tap>,
     deadline: Deadline,
     versions: OnceLock<NodeVersions>,
@@ -118,6 +121,12 @@ struct ConnectionState {
     waiting: VecDeque<PendingResponse>,
     /// Reason why the connection ended. No requests are added to `waiting` afterwards.
     failure: Option<Failure>,
+}
+
+impl ConnectionState {
+    fn has_permits(&self) -> bool {
+        self.waiting.iter().any(|pending| pending.permit.is_some())
+    }
 }
 
 /// Reason why a connection ended.
@@ -148,7 +157,9 @@ struct PendingResponse {
     correlation_id: i32,
     key: i16,
     version: i16,
-    reply: oneshot::Sender<Response>,
+    /// Channel to the caller; `None` after the connection was abandoned.
+    reply: Option<oneshot::Sender<Response>>,
+    permit: Option<Permit>,
 }
 
 /// Response without its header.
@@ -230,6 +241,7 @@ impl Connection {
             correlation: AtomicI32::new(0),
             client_id: options.client_id.clone(),
             guard: Arc::clone(&options.guard),
+            load: options.unanswered.at(address, &options.tunnel),
             tap: options.tap.clone(),
             deadline: options.deadline.clone(),
             versions,
@@ -335,9 +347,37 @@ impl Connection {
         Box::pin(async move {
             let body = request.map_err(|source| Error::Encode { api: name_of(key), version, source })?;
             self.guard.admit(&safety::operations_of(key, version, &body))?;
-            self.exchange(key, version, wait, &|header| Ok(message::frame_request(header, body.clone())))
-                .await
+
+            let encode = |header: &RequestHeader| Ok(message::frame_request(header, body.clone()));
+            let dependency = Dependency::from_request(self.versions(), key, version, &body);
+            let answered = async {
+                let permit = self.permit(key, dependency, wait).await?;
+                self.exchange_with_permit(key, version, wait, &encode, permit).await
+            };
+            match answered.await {
+                Err(Error::NoAnswer { address, api, .. }) if dependency == Some(Dependency::ZooKeeper) => {
+                    Err(Error::WaitsForZooKeeper { address, api })
+                }
+                answered => Ok(answered?.body),
+            }
         })
+    }
+
+    /// Waits for earlier requests with the same dependency that have timed out, instead of repeating them.
+    async fn permit(
+        &self,
+        key: i16,
+        dependency: Option<Dependency>,
+        wait: Duration,
+    ) -> Result<Option<Permit>, Error> {
+        let Some(dependency) = dependency else { return Ok(None) };
+        let wait = self.deadline.limit(wait);
+        match timeout(wait, self.load.permit(dependency, self.reader.abort_handle())).await {
+            Ok(permit) => Ok(Some(permit)),
+            Err(_) => {
+                Err(Error::NoAnswer { address: self.address().clone(), api: name_of(key), after: wait })
+            }
+        }
     }
 
     /// Sends the frame created by `encode` and waits for the body of the response, without its header.
@@ -361,16 +401,17 @@ impl Connection {
         version: i16,
         wait: Duration,
         encode: EncodeFrame<'a>,
+        permit: Option<Permit>,
     ) -> BoxFuture<'a, Result<Response, Error>> {
         Box::pin(async move {
             self.admit_produce(key)?;
             self.shared.throttle.pause(&self.deadline).await;
             let header = self.header(key, version);
             let frame = self.encoded(&header, encode)?;
-            let Some(tap) = &self.tap else { return self.send_and_wait(&header, frame, wait).await };
+            let Some(tap) = &self.tap else { return self.send_and_wait(&header, frame, wait, permit).await };
             let began = Instant::now();
             let sent_bytes = frame.iter().map(Bytes::len).sum();
-            let answered = self.send_and_wait(&header, frame, wait).await;
+            let answered = self.send_and_wait(&header, frame, wait, permit).await;
             tap.notify(Exchange {
                 address: self.address().clone(),
                 api: key,
@@ -391,12 +432,19 @@ impl Connection {
         header: &RequestHeader,
         frame: Frame,
         wait: Duration,
+        permit: Option<Permit>,
     ) -> Result<Response, Error> {
         let wait = self.deadline.limit(wait);
         let key = header.api_key;
         let version = header.api_version;
         let (reply, answer) = oneshot::channel();
-        let waiter = PendingResponse { correlation_id: header.correlation_id, key, version, reply };
+        let waiter = PendingResponse {
+            correlation_id: header.correlation_id,
+            key,
+            version,
+            reply: Some(reply),
+            permit,
+        };
 
         let api = name_of(key);
         tracing::debug!(broker = %self.address(), api, version, id = header.correlation_id, "send");
@@ -417,9 +465,23 @@ impl Connection {
 
     /// Ends the connection after a timeout, and returns the error of the request.
     fn timed_out(&self, api: &'static str, after: Duration) -> Error {
-        self.shared.fail(format!("{api} received no response within {}", show_duration(after)));
-        self.reader.abort();
+        self.abandon(format!("{api} received no response within {}", show_duration(after)));
         Error::NoAnswer { address: self.address().clone(), api, after }
+    }
+
+    /// Ends the connection for all callers. The reader continues while a request with a permit is unanswered.
+    fn abandon(&self, reason: String) {
+        let mut state = self.shared.lock();
+        state.failure.get_or_insert(reason.into());
+        for pending in &mut state.waiting {
+            pending.reply = None;
+            pending.permit.iter().for_each(Permit::abandon);
+        }
+        drop(state);
+
+        if self.shared.is_finished() {
+            self.reader.abort();
+        }
     }
 
     /// Sends a request that has no response. Waits until it has been written to the socket, at most for `wait`.
@@ -479,7 +541,11 @@ impl Connection {
 impl Drop for Connection {
     fn drop(&mut self) {
         // The writer ends by itself when the queue is dropped. The reader would keep waiting for the broker.
-        self.reader.abort();
+        if self.shared.lock().has_permits() {
+            self.abandon("it was closed".to_owned());
+        } else {
+            self.reader.abort();
+        }
     }
 }
 
@@ -493,6 +559,12 @@ impl SharedState {
         let mut state = self.lock();
         state.failure.get_or_insert_with(|| failure.into());
         state.waiting.clear();
+    }
+
+    /// Returns true if the connection has ended, and no response is of interest.
+    fn is_finished(&self) -> bool {
+        let state = self.lock();
+        state.failure.is_some() && !state.has_permits()
     }
 
     /// Adds a pending request. Returns false if the connection has ended.
@@ -525,8 +597,12 @@ impl SharedState {
         let body = frame.slice(length..);
         let throttle = message::throttle_time(waiter.key, waiter.version, &body);
         let throttle = throttle.map(|time| self.throttle.start(waiter.key, time));
+
+        if let Some(permit) = waiter.permit {
+            permit.answered(waiter.key, waiter.version, &body);
+        }
         // Sending fails if the caller has stopped waiting.
-        let _ = waiter.reply.send(Response { body, throttle });
+        let _ = waiter.reply.map(|reply| reply.send(Response { body, throttle }));
         Ok(())
     }
 }
@@ -589,6 +665,9 @@ where
                 }
                 if let Err(reason) = shared.answer(frame) {
                     break Failure::InvalidResponse(reason);
+                }
+                if shared.is_finished() {
+                    return;
                 }
                 frame_started = None;
                 continue;

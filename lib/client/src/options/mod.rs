@@ -28,6 +28,7 @@ use crate::expected_cluster::ExpectedCluster;
 use crate::login_history::LoginHistory;
 use crate::safety::Guard;
 use crate::tap::Tap;
+use crate::unanswered::UnansweredRequests;
 
 pub use address::Address;
 pub use deadline::Deadline;
@@ -70,6 +71,8 @@ pub struct Options {
     pub security: Security,
     /// Outcomes of earlier logins, shared by all clones of the options.
     pub logins: LoginHistory,
+    /// Requests that may still occupy brokers, shared by all clones of the options.
+    pub unanswered: UnansweredRequests,
     /// Version of ApiVersions with which a handshake has begun and succeeded, shared by all clones of the options.
     pub first_api_versions: Arc<OnceLock<i16>>,
     /// Login as a node of a dev cluster, which replaces TLS and SASL.
@@ -117,6 +120,7 @@ impl Default for Options {
             rack: None,
             security: Security::default(),
             logins: LoginHistory::default(),
+            unanswered: UnansweredRequests::default(),
             first_api_versions: Arc::default(),
             node_login: None,
             tunnel: Tunnel::default(),

@@ -9,6 +9,7 @@ mod inspecting;
 mod one_cluster;
 mod producing;
 mod secure;
+mod unanswered;
 
 use std::time::Duration;
 

@@ -30,6 +30,8 @@ pub enum Reply {
     Raw(Vec<u8>),
     /// Send these bytes one at a time.
     Drip(Vec<u8>),
+    /// Wait for the signal, and then react. Later requests of the connection wait as well.
+    After(tokio::sync::watch::Receiver<bool>, Box<Reply>),
     /// Never respond.
     Silence,
     /// Close the connection.
@@ -168,7 +170,7 @@ async fn serve(node: i32, mut stream: TcpStream, shared: Arc<Mutex<SharedState>>
         while let Some(frame) = next_frame(&mut buffer) {
             let (header, length) = RequestHeader::decode(&frame).ok()?;
             let body = frame.slice(length..);
-            let reply = {
+            let mut reply = {
                 let mut shared = shared.lock().unwrap();
                 shared.requests.push((node, header.api_key, header.api_version));
                 shared.writes.extend(operations_of(header.api_key, header.api_version, &body));
@@ -188,6 +190,10 @@ async fn serve(node: i32, mut stream: TcpStream, shared: Arc<Mutex<SharedState>>
                     (reply, _) => reply,
                 }
             };
+            while let Reply::After(mut signal, then) = reply {
+                signal.wait_for(|is_set| *is_set).await.ok()?;
+                reply = *then;
+            }
             match reply {
                 Reply::Raw(bytes) => stream.write_all(&bytes).await.ok()?,
                 Reply::Drip(bytes) => {
@@ -196,7 +202,7 @@ async fn serve(node: i32, mut stream: TcpStream, shared: Arc<Mutex<SharedState>>
                         tokio::time::sleep(Duration::from_millis(50)).await;
                     }
                 }
-                Reply::Silence => {}
+                Reply::Silence | Reply::After(..) => {}
                 Reply::Close | Reply::ActAndClose => return None,
             }
         }
