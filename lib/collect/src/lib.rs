@@ -10,6 +10,7 @@ mod offered;
 mod readiness;
 mod transactions;
 mod watch;
+mod zookeeper;
 
 pub use certificates::CertificateReader;
 pub use connectors::connectors;

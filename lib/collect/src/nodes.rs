@@ -17,10 +17,10 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::{CertificateReader, offered};
+use crate::{CertificateReader, offered, zookeeper};
 
 /// Maximum time to wait for a node that may be down.
-const NODE_WAIT: Duration = Duration::from_secs(2);
+pub(crate) const NODE_WAIT: Duration = Duration::from_secs(2);
 /// Configs of brokers that the causes depend on.
 const CAUSE_KEYS: &[&str] = &["offsets.topic.replication.factor", RATES[0], RATES[1]];
 /// Configs in which a node lists the controllers.
@@ -51,6 +51,8 @@ pub struct NodeRequest {
     pub is_quorum_lost: bool,
     /// Some topics that lack replicas.
     pub lagging_topics: Vec<String>,
+    /// Any topic. A request for its configs shows whether ZooKeeper answers.
+    pub sample_topic: Option<String>,
 }
 
 impl NodeRequest {
@@ -77,6 +79,7 @@ impl NodeRequest {
             quorum: facts.quorum.clone(),
             is_quorum_lost: facts.is_quorum_lost(),
             lagging_topics: lagging.take(Self::TOPICS_MAX).map(|topic| topic.name.clone()).collect(),
+            sample_topic: facts.topics.first().map(|topic| topic.name.clone()),
         }
     }
 
@@ -92,6 +95,7 @@ impl NodeRequest {
             dirs,
             (settings, config_errors),
             (certificates, certificate_errors),
+            waits_for_zookeeper,
         ) = tokio::join!(
             self.processes(client),
             self.voters(client),
@@ -100,10 +104,18 @@ impl NodeRequest {
             client.describe_log_dirs(&self.disks_of, Some(&[])),
             configs(client, &brokers, keys),
             self.certificates.read(client, &self.certificates_of),
+            Box::pin(zookeeper::waiting_broker(client, self.sample_topic.as_deref())),
         );
 
-        let mut facts =
-            NodeFacts { processes, voters, quorums, misrouted, certificates, ..NodeFacts::default() };
+        let mut facts = NodeFacts {
+            processes,
+            voters,
+            quorums,
+            misrouted,
+            certificates,
+            waits_for_zookeeper,
+            ..NodeFacts::default()
+        };
         facts.configs = settings
             .into_iter()
             .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))

@@ -48,6 +48,7 @@ kr_text::named_enum! {
         ZooKeeper = "Q07",
         SplitQuorum = "Q08",
         VoterDiskLost = "Q09",
+        LostZooKeeper = "Q10",
 
         Reassigning = "A01",
         StaleThrottle = "A02",

@@ -73,6 +73,8 @@ kr_text::named_enum! {
         FailedConnector = "failed-connector",
         /// A connector copies nothing, because it lacks a worker, or is paused or stopped.
         IdleConnector = "idle-connector",
+        /// Brokers do not answer the requests that need ZooKeeper.
+        ZooKeeperDown = "zookeeper-down",
     }
     /// Returns the name in output.
     pub fn name;
@@ -110,7 +112,9 @@ impl CauseKind {
             | StoppedGroup | SlowGroup => Family::Group,
             FailedConnector | IdleConnector => Family::Connector,
             DiskFailed | DiskFull | ControllerDiskLost | ControllerDown | NoOffsetsTopic | NoLeader
-            | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate => Family::Other,
+            | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate | ZooKeeperDown => {
+                Family::Other
+            }
         }
     }
 

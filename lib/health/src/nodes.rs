@@ -154,6 +154,9 @@ pub struct NodeFacts {
     /// Certificate in the chain of each broker that expires first.
     #[serde(skip)]
     pub certificates: BTreeMap<NodeId, Certificate>,
+    /// A broker that answers other requests, but not those that need ZooKeeper.
+    #[serde(skip)]
+    pub waits_for_zookeeper: Option<NodeId>,
     /// Data that the cluster does not offer.
     #[serde(skip)]
     pub not_offered: BTreeSet<Data>,

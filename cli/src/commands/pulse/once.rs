@@ -15,7 +15,9 @@ use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::hedge::Hedge;
 use kr_monitor::poller::{self, PollOptions, PollerCommand, connectors, diagnosis, requests};
 use kr_monitor::requests::Purpose;
-use kr_monitor::snapshot::{Broker, Observation, ObservedValue, Search, Source, TopicList, UnknownReason};
+use kr_monitor::snapshot::{
+    Broker, Observation, ObservedValue, Search, Source, TopicConfig, TopicList, UnknownReason,
+};
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 use tokio::sync::mpsc;
@@ -102,11 +104,21 @@ async fn add_minimums(client: &Client, cluster: &mut ClusterState) -> Result<(),
     let names = cluster.topics.iter().map(|topic| &topic.columns.name);
     let missing: Vec<_> = names.filter(|name| !cluster.configs.contains_key(*name)).cloned().collect();
     if !missing.is_empty() {
-        let configs = requests::configs(client, &missing, Some(&[MIN_ISR])).await?;
+        // Without ZooKeeper there is no response, and the search for that cause needs time as well.
+        let request = requests::configs(client, &missing, Some(&[MIN_ISR]));
+        let configs = match timeout(client.patience(client.options().timeout), request).await {
+            Ok(configs) => configs?,
+            Err(_) => missing.into_iter().map(late_config).collect(),
+        };
         cluster.observe(Observation::Configs(ObservedValue::new(configs, cluster.now, Source::Configs)));
         cluster.settle();
     }
     Ok(())
+}
+
+fn late_config(topic: Arc<str>) -> TopicConfig {
+    let reason = UnknownReason::Unreachable("the brokers did not report it in time".into());
+    TopicConfig { topic, min_isr: Err(reason), overrides: Default::default() }
 }
 
 fn in_service(brokers: &[Broker]) -> Vec<NodeId> {

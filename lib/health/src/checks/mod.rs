@@ -7,8 +7,8 @@ pub(crate) mod tests;
 use crate::facts::Facts;
 use crate::problems::{
     blocked_group, connectors, expiring_certificate, expiring_records, failed_disk, full_disk,
-    hanging_transaction, lost_records, rebalance_loop, slow_group, stopped_group, stuck_group,
-    stuck_rebalance,
+    hanging_transaction, lost_records, lost_zookeeper, rebalance_loop, slow_group, stopped_group,
+    stuck_group, stuck_rebalance,
 };
 pub use crate::symptoms::check::{Check, Finding};
 use crate::symptoms::{activity, brokers, groups, partitions, quorum, settings};
@@ -22,6 +22,7 @@ const OF_PROBLEMS: &[Check] = &[
     full_disk::FULL,
     full_disk::FILLING,
     expiring_certificate::CHECK,
+    lost_zookeeper::CHECK,
     stuck_group::CHECK,
     slow_group::CHECK,
     stopped_group::CHECK,

@@ -257,6 +257,7 @@ pub(crate) const CASES: &[Case] = &[
         quorum.voters[1] = QuorumReplica { directory: old, last_fetch_ms: Some(0), ..replica(2) };
         quorum.observers.push(QuorumReplica { directory: new, ..replica(2) });
     }),
+    ("Q10", |f| f.nodes.waits_for_zookeeper = Some(NodeId(1))),
     ("A06", |f| f.transactions.push(transaction(None))),
     ("A07", |f| f.transactions.push(transaction(Some("transactional ids may be missing")))),
 ];

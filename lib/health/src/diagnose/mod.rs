@@ -22,7 +22,7 @@ use crate::kind::{CauseKind, Family};
 use crate::partition::BrokerState;
 use crate::problems::{
     absent_broker, connectors, expiring_certificate, failed_disk, flapping_broker, full_disk,
-    hanging_transaction, lost_quorum, lost_voter, no_answer, no_offsets_topic, split_quorum,
+    hanging_transaction, lost_quorum, lost_voter, lost_zookeeper, no_answer, no_offsets_topic, split_quorum,
     unclean_election, unsteady_controller,
 };
 
@@ -53,6 +53,7 @@ fn run_rules(facts: &Facts) -> Vec<Cause> {
         absent_broker::excuse_restart(facts, cause);
     }
 
+    causes.extend(lost_zookeeper::find(facts));
     no_offsets_topic::add(facts, &mut causes);
     causes.extend(hanging_transaction::find(facts));
     causes.extend(connectors::find(facts));

@@ -14,6 +14,7 @@ pub(crate) mod hanging_transaction;
 pub(crate) mod lost_quorum;
 pub(crate) mod lost_records;
 pub(crate) mod lost_voter;
+pub(crate) mod lost_zookeeper;
 pub(crate) mod no_answer;
 pub(crate) mod no_offsets_topic;
 pub(crate) mod rebalance_loop;
@@ -37,6 +38,7 @@ impl CauseKind {
             Self::NoAnswer | Self::LoginFailed => &no_answer::PROBLEM,
             Self::SplitQuorum => &split_quorum::PROBLEM,
             Self::QuorumLost => &lost_quorum::PROBLEM,
+            Self::ZooKeeperDown => &lost_zookeeper::PROBLEM,
             Self::BrokerDown => &absent_broker::DOWN,
             Self::BrokerFrozen => &absent_broker::FROZEN,
             Self::BrokerCutOff => &absent_broker::CUT_OFF,

@@ -47,6 +47,7 @@ impl Poller {
         request.certificates = self.nodes.certificates.clone();
         request.lagging_topics =
             self.configs.unhealthy().take(NodeRequest::TOPICS_MAX).map(str::to_owned).collect();
+        request.sample_topic = self.configs.first_topic().map(str::to_owned);
         // Only throttles differ between brokers.
         if request.lagging_topics.is_empty() {
             request.configs_of.truncate(1);

@@ -159,6 +159,11 @@ impl TopicConfigs {
         }
     }
 
+    /// Returns the first of all topics.
+    pub fn first_topic(&self) -> Option<&str> {
+        self.all.first().map(|topic| &**topic)
+    }
+
     /// Returns the topics that lack in-sync replicas.
     pub fn unhealthy(&self) -> impl Iterator<Item = &str> {
         self.ill.iter().map(|topic| &**topic)
