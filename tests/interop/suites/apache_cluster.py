@@ -101,8 +101,7 @@ class ApacheCluster:
             for user, password in (ADMIN, GUEST):
                 self.client_properties(user, password)
         if self.mode == "zookeeper":
-            self._start("zookeeper", "org.apache.zookeeper.server.ZooKeeperServerMain", self._zookeeper_properties())
-            until("ZooKeeper listens", lambda: self._has_logged("zookeeper", r"binding to port"), 60)
+            self.start_zookeeper()
         files = {node: self._broker_properties(node) for node in self._ports}
         if self.mode == "kraft":
             first = ",".join(f"{voter}:Directory{node:012}A" for node, voter in self._voters.items())
@@ -112,6 +111,11 @@ class ApacheCluster:
             self._start(node, "kafka.Kafka", files[node])
         for node in self._ports:
             self.wait_for_start(node)
+
+    def start_zookeeper(self):
+        """Starts ZooKeeper, with its data if it has run before."""
+        self._start("zookeeper", "org.apache.zookeeper.server.ZooKeeperServerMain", self._zookeeper_properties())
+        until("ZooKeeper listens", lambda: self._has_logged("zookeeper", r"binding to port"), 60)
 
     def wait_for_start(self, node):
         """Waits until a node logs that it has started."""

@@ -18,6 +18,7 @@ TOOLS: list[str] = CLIENTS["apache-kafka"]
 BROKERS: list[str] = list(_TABLES["brokers"].values())
 ZOOKEEPER, OLDER, NEWEST = (_TABLES["brokers"][name] for name in ("zookeeper", "older", "newest"))
 OLDEST: str = _TABLES["upgrade"]["oldest"]
+MIDDLE_ZOOKEEPER: str = _TABLES["outage"]["middle"]
 # Releases and modes that many production clusters still have.
 OLDEST_ZOOKEEPER = {"version": OLDEST, "mode": "zookeeper"}
 LAST_ZOOKEEPER = {"version": ZOOKEEPER, "mode": "zookeeper"}
@@ -28,4 +29,4 @@ STRIMZI_OAUTH: str = _TABLES["strimzi"]["oauth"]
 SPRING_BOOT: dict[str, str] = _TABLES["spring"]
 
 if __name__ == "__main__":
-    print(*sorted({*TOOLS, *BROKERS, *([] if SHORT else [OLDEST])}))
+    print(*sorted({*TOOLS, *BROKERS, *([] if SHORT else [OLDEST, MIDDLE_ZOOKEEPER])}))

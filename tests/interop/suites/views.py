@@ -31,10 +31,16 @@ class Views:
         self._tmux("new", "-d", "-x", 100, "-y", 40, shlex.join([KR, "tui", "--ascii", *self._address]))
         test.addCleanup(self._tmux, "kill-server")
         until("the screen is drawn", lambda: "Pulse" in self.screen())
-        self._tmux("send-keys", "A")
+        self.press("A")
 
     def _tmux(self, *words):
         return run(["tmux", "-S", self.home / "tmux", *words], env=self._env).stdout.decode()
+
+    def press(self, *keys):
+        self._tmux("send-keys", *keys)
+
+    def is_up(self):
+        return bool(re.search(r"^kr_pulse_up\S* 1$", fetch(self.url), re.MULTILINE))
 
     def screen(self):
         return self._tmux("capture-pane", "-p")
