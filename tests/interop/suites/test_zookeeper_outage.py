@@ -86,7 +86,7 @@ class Outage(unittest.TestCase):
 
     def wait_for_alarms(self, of_exporter, of_screen):
         views = self.views
-        until(f"the exporter has {of_exporter}", lambda: views.is_up() and views.of_exporter() == of_exporter, 120, views.of_exporter, 1)
+        until(f"/metrics has {of_exporter}", lambda: views.is_up() and views.of_exporter() == of_exporter, 120, views.of_exporter, 1)
         until(f"the screen has {of_screen}", lambda: views.of_screen() == of_screen, 120, views.screen, 1)
 
     def start_watch(self):
