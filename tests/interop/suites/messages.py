@@ -1,4 +1,4 @@
-"""Encodes requests and decodes responses using the message schemas in Apache Kafka's kafka-clients jar."""
+"""Encodes and decodes requests and responses using the message schemas in Apache Kafka's kafka-clients jar."""
 
 import functools
 import io
@@ -72,6 +72,22 @@ class Schemas:
         if left:
             raise ValueError(f"{left} bytes are left over")
         return fields
+
+    def decode_request(self, frame):
+        """The fields of a request."""
+        key, version, _, client_id_length = struct.unpack_from(">hhih", frame)
+        reader = _Reader(frame, self._requests[key], version)
+        reader.take(struct.calcsize(">hhih") + max(client_id_length, 0))
+        if reader.flexible:
+            reader.tags({})
+        return reader.fields(self._requests[key]["fields"])
+
+    def encode_response(self, request, fields):
+        """The frame of the response to the frame `request`, which must not be ApiVersions."""
+        key, version, correlation_id = struct.unpack_from(">hhi", request)
+        writer = _Writer(self._by_key[key], version)
+        header = struct.pack(">i", correlation_id) + (b"\0" if writer.flexible else b"")
+        return header + writer.struct(self._by_key[key]["fields"], fields)
 
 
 @functools.cache
