@@ -24,6 +24,7 @@ fn every_changing_command_refuses_a_comment() {
         assert!(ran.code == 2 && ran.stderr.contains(REFUSAL), "{command}: {}", ran.page());
     }
     assert!(test.run("topic delete", "--yes -- audit # orders", &[]).stderr.contains(REFUSAL));
+    assert!(test.run("topic delete", "--yes audit #keep orders", &[]).stderr.contains(REFUSAL));
     assert!(test.writes().is_empty());
 }
 
@@ -33,6 +34,7 @@ fn number_sign_is_still_a_valid_name_and_value() {
     for (command, args) in [
         ("produce", "orders -k #"),
         ("group create", "-t orders --to earliest -- #"),
+        ("group create", "#general -t orders --to earliest"),
         ("group describe", "#"),
         ("group delete", "--yes -- #"),
     ] {
