@@ -216,7 +216,7 @@ fn deleted_connector_is_restored_with_a_supplied_secret() {
     project.expect(
         "connect delete archive mirror --yes",
         0,
-        "`kr undo` cannot restore connector \"archive\"",
+        "an undo cannot restore connector \"archive\"",
     );
     let undo = format!("undo apply {}", project.run("journal -o name").stdout.trim());
 

@@ -27,7 +27,7 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
         if !lost.is_empty() {
             let keys = comma_separated(&lost);
             warnings.push(format!(
-                "`kr undo` cannot restore connector \"{name}\" completely without --secret, because the journal keeps no secrets: {keys}"
+                "an undo cannot restore connector \"{name}\" completely without --secret, because the journal keeps no secrets: {keys}"
             ));
         }
     }
