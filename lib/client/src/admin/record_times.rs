@@ -140,6 +140,8 @@ impl Client {
             let client = self.clone();
             let options = ConsumerOptions {
                 isolation,
+                // With a rack, the leader may name a follower instead of returning records.
+                rack: Some(String::new()),
                 max_wait: Duration::ZERO,
                 min_bytes: 0,
                 partition_max_bytes: BYTES_EACH,

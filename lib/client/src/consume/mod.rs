@@ -6,6 +6,7 @@
 //! are not returned are reported as a [`ReadNotice`] or as a lost partition. Offsets are not
 //! committed here; [`crate::group`] implements group membership.
 
+mod by_time;
 mod chunk;
 mod decode;
 mod delay;

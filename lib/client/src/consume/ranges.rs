@@ -7,6 +7,7 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
 use super::ReadNotice;
+use super::by_time::TimeSearch;
 use crate::Client;
 use crate::admin::{FoundOffset, OffsetSpec, RetryLimit, TopicPartition};
 use crate::error::Error;
@@ -188,8 +189,10 @@ impl Client {
         // Times are looked up after the ends. If a lookup finds no record that recent, there is then none before the end.
         let is_available = |plan: &&ReadPlan| ends.get(&plan.topic_partition).is_some_and(Result::is_ok);
         let available: Vec<_> = plans.iter().filter(is_available).collect();
-        let (at_start, at_stop) =
-            tokio::join!(look_up(Lookup::StartTime, available.clone()), look_up(Lookup::StopTime, available));
+        let (at_start, at_stop) = tokio::join!(
+            self.look_up_time(Lookup::StartTime, &available, &ends, isolation, limit),
+            self.look_up_time(Lookup::StopTime, &available, &ends, isolation, limit)
+        );
 
         let mut lookups = [high_watermarks, ends, starts, at_start, at_stop];
         let mut spans = BTreeMap::new();
@@ -206,6 +209,42 @@ impl Client {
             }
         }
         spans
+    }
+
+    /// Looks up the record at the start time or the stop time, for the plans that have one.
+    async fn look_up_time(
+        &self,
+        lookup: Lookup,
+        plans: &[&ReadPlan],
+        ends: &FoundOffsets,
+        isolation: IsolationLevel,
+        limit: RetryLimit,
+    ) -> FoundOffsets {
+        let mut found = self.look_up_for(lookup, plans.to_vec(), isolation, limit).await;
+
+        let mut searches = BTreeMap::new();
+        for plan in plans {
+            if let Some(OffsetSpec::Timestamp(time_ms)) = lookup.spec(plan, isolation)
+                && let Some(first) = offset_in(&found, plan)
+                && let Some(end) = offset_in(ends, plan)
+            {
+                searches.insert(plan.topic_partition.clone(), TimeSearch { time_ms, offsets: first..end });
+            }
+        }
+
+        let mut records = Box::pin(self.first_records_since(searches, isolation)).await;
+        for plan in plans {
+            let Some(record) = records.remove(&plan.topic_partition) else { continue };
+            // The broker's result shows that the time has passed, so a reader that follows does not wait for it.
+            let fallback = if plan.to_the_end { None } else { offset_in(ends, plan) };
+            let result = record.map(|offset| FoundOffset {
+                offset: offset.or(fallback),
+                timestamp_ms: None,
+                leader_epoch: None,
+            });
+            found.insert(plan.topic_partition.clone(), result);
+        }
+        found
     }
 
     /// Looks up one position for the plans that need it.

@@ -1,0 +1,113 @@
+//! Conversion of a time to the offset of a record, for reading and copying.
+//!
+//! The broker's search by time also finds aborted records and transaction markers. A marker has the time of its commit,
+//! which can be much later than the timestamps of the records after it. The broker cannot continue its search from
+//! there, so the log is read.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use kr_wire::error_code::ErrorCode;
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::Offset;
+
+use super::{Chunk, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
+use crate::Client;
+use crate::admin::TopicPartition;
+use crate::error::Error;
+
+/// Search for the first record of a partition with at least a timestamp.
+pub(super) struct TimeSearch {
+    pub time_ms: i64,
+    /// Offsets from the result of the broker's search to the end of the log.
+    pub offsets: Range<Offset>,
+}
+
+/// Result of each search: `None` if no record is that recent.
+type RecordOffsets = BTreeMap<TopicPartition, Result<Option<Offset>, Error>>;
+
+impl Client {
+    /// Returns the offsets of the first matching records that a reader with this isolation level receives.
+    pub(super) async fn first_records_since(
+        &self,
+        mut searches: BTreeMap<TopicPartition, TimeSearch>,
+        isolation: IsolationLevel,
+    ) -> RecordOffsets {
+        let mut found = RecordOffsets::new();
+        if searches.is_empty() {
+            return found;
+        }
+
+        // Usually the first record matches, which one small fetch shows for all partitions of a leader.
+        let starts =
+            searches.iter().map(|(partition, search)| (partition.clone(), search.offsets.start)).collect();
+        for (partition, first) in self.find_record_times(&starts, isolation).await {
+            if let Ok(Some(record)) = first
+                && record.timestamp_ms >= Some(searches[&partition].time_ms)
+            {
+                searches.remove(&partition);
+                found.insert(partition, Ok(Some(record.offset)));
+            }
+        }
+
+        let mut consumer = Consumer::new(self, ConsumerOptions { isolation, ..ConsumerOptions::default() });
+        let scanned = scan(&mut consumer, &searches, &mut found).await;
+        for partition in searches.into_keys() {
+            let without_record = match &scanned {
+                Ok(()) => Ok(None),
+                Err(error) => {
+                    let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
+                    Err(Error::broker(format!("read {partition}"), code, Some(&error.to_string())))
+                }
+            };
+            found.entry(partition).or_insert(without_record);
+        }
+        found
+    }
+}
+
+/// Reads each partition up to its first matching record, and adds its offset or the error of the partition to `found`.
+async fn scan(
+    consumer: &mut Consumer,
+    searches: &BTreeMap<TopicPartition, TimeSearch>,
+    found: &mut RecordOffsets,
+) -> Result<(), Error> {
+    let ranges = searches.iter().map(|(partition, search)| OffsetRange {
+        topic_partition: partition.clone(),
+        from: search.offsets.start,
+        until: Some(search.offsets.end),
+    });
+    consumer.assign(ranges.collect());
+
+    while let Some(event) = consumer.next_event().await? {
+        let (partition, result) = match event {
+            ReadEvent::Records(chunk) => {
+                let first = first_since(&chunk, searches[&chunk.topic_partition].time_ms);
+                (chunk.topic_partition, first)
+            }
+            ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
+            ReadEvent::Delayed { .. } | ReadEvent::Notice { .. } | ReadEvent::Grown { .. } => continue,
+        };
+        if !matches!(result, Ok(None)) {
+            consumer.finish(&partition);
+            found.insert(partition, result);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the offset of the first record with at least this timestamp. Older batches are not decompressed.
+fn first_since(chunk: &Chunk, time_ms: i64) -> Result<Option<Offset>, Error> {
+    for batch in &chunk.batches {
+        if batch.header().is_some_and(|header| header.max_timestamp < time_ms) {
+            continue;
+        }
+        for record in batch.open()?.records() {
+            let record = record?;
+            if record.timestamp_ms >= Some(time_ms) {
+                return Ok(Some(record.offset));
+            }
+        }
+    }
+    Ok(None)
+}
