@@ -1,11 +1,11 @@
-//! `--tail N`: finds the last N records of all partitions by timestamp.
+//! `--tail N`: takes the last N records of each partition, and keeps the N newest of them by timestamp.
 //!
 //! Offsets have gaps because of compaction and transaction markers, so the last N offsets contain fewer than N records.
 //! Each partition is therefore read backwards in growing windows, until it has returned N records or its start is
 //! reached.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 
 use kr_client::admin::TopicPartition;
 use kr_client::consume::ReadNotice;
@@ -24,12 +24,17 @@ const GROWTH: i64 = 4;
 type Rank = (i64, TopicPartition, Offset);
 
 /// State of the search in a partition.
-struct Search {
+struct Search<T> {
     begin: Offset,
     /// Start of the last window.
     from: Offset,
+    /// First offset after the last window.
+    until: Offset,
     width: i64,
-    found: usize,
+    /// Number of records that the partition may still contribute.
+    missing: usize,
+    /// Records of the window that are among the last ones, unless enough others follow.
+    candidates: VecDeque<Ranked<T>>,
 }
 
 /// Newest records of all partitions.
@@ -60,8 +65,10 @@ pub async fn find<T>(
     let ranges = look_up_ranges(client, plans, options, &mut found).await;
 
     let first_width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
-    let mut searches: BTreeMap<TopicPartition, Search> =
-        ranges.iter().map(|range| (range.topic_partition.clone(), Search::new(range, first_width))).collect();
+    let mut searches: BTreeMap<TopicPartition, Search<T>> = ranges
+        .iter()
+        .map(|range| (range.topic_partition.clone(), Search::new(range, first_width, count)))
+        .collect();
     // Even without records, the result has the end offsets from the lookup.
     if count == 0 {
         return Ok(found);
@@ -72,7 +79,7 @@ pub async fn find<T>(
     loop {
         let windows: Vec<OffsetRange> = searches
             .iter_mut()
-            .filter_map(|(topic_partition, search)| search.next_window(topic_partition, count))
+            .filter_map(|(topic_partition, search)| search.next_window(topic_partition))
             .collect();
         if windows.is_empty() {
             break;
@@ -81,11 +88,12 @@ pub async fn find<T>(
         let mut consumer = Consumer::new(client, options.clone());
         consumer.assign(windows);
         while let Some(event) = consumer.next_event().await? {
-            let (topic_partition, selected_count) = match event {
-                ReadEvent::Records(chunk) => (
-                    chunk.topic_partition.clone(),
-                    add_records(&mut newest, &chunk, count, &mut select).await,
-                ),
+            let (topic_partition, outcome) = match event {
+                ReadEvent::Records(chunk) => {
+                    let Some(search) = searches.get_mut(&chunk.topic_partition) else { continue };
+                    let added = add_records(&mut newest, search, &chunk, count, &mut select).await;
+                    (chunk.topic_partition, added)
+                }
                 ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
                 ReadEvent::Notice { topic_partition, notice } => {
                     found.notices.push((topic_partition, notice));
@@ -94,18 +102,18 @@ pub async fn find<T>(
                 ReadEvent::Delayed { .. } | ReadEvent::Grown { .. } => continue,
             };
 
-            match selected_count {
-                Ok(selected) => {
-                    if let Some(search) = searches.get_mut(&topic_partition) {
-                        search.found += selected;
-                    }
+            if let Err(error) = outcome {
+                if let Some(search) = searches.get_mut(&topic_partition) {
+                    // No further window is read.
+                    search.begin = search.from;
                 }
-                Err(error) => {
-                    searches.remove(&topic_partition);
-                    consumer.finish(&topic_partition);
-                    found.lost.push((topic_partition, error));
-                }
+                consumer.finish(&topic_partition);
+                found.lost.push((topic_partition, error));
             }
+        }
+
+        for search in searches.values_mut() {
+            search.end_window().for_each(|record| keep(&mut newest, record, count));
         }
     }
 
@@ -143,27 +151,25 @@ async fn look_up_ranges<T>(
     ranges
 }
 
-/// Adds the selected records of a chunk that are among the newest `count`. Returns the number of selected records.
+/// Adds the selected records of a chunk that are among the newest `count`.
 async fn add_records<T>(
     newest: &mut BinaryHeap<Reverse<Ranked<T>>>,
+    search: &mut Search<T>,
     chunk: &Chunk,
     count: usize,
     select: &mut impl AsyncFnMut(&RecordRef<'_>) -> Option<T>,
-) -> Result<usize, Error> {
-    let mut matching = 0;
+) -> Result<(), Error> {
     for batch in &chunk.batches {
         for record in batch.open()?.records() {
             let record = record?;
             let Some(kept) = select(&record).await else { continue };
-            matching += 1;
             let rank = (record.timestamp_ms.unwrap_or(-1), chunk.topic_partition.clone(), record.offset);
-            let is_old = newest.len() >= count && newest.peek().is_some_and(|Reverse(old)| rank < old.rank);
-            if !is_old {
-                keep(newest, Ranked { rank, record: kept }, count);
+            if let Some(last) = search.add(record.offset, Ranked { rank, record: kept }) {
+                keep(newest, last, count);
             }
         }
     }
-    Ok(matching)
+    Ok(())
 }
 
 /// Adds a record, and drops the oldest one if there are more than `count`.
@@ -174,21 +180,44 @@ fn keep<T>(newest: &mut BinaryHeap<Reverse<Ranked<T>>>, record: Ranked<T>, count
     }
 }
 
-impl Search {
-    /// Starts a search at the end of a range.
-    fn new(range: &OffsetRange, width: i64) -> Self {
-        Self { begin: range.from, from: range.until.unwrap_or(range.from), width, found: 0 }
+impl<T> Search<T> {
+    /// Starts a search for `count` records at the end of a range.
+    fn new(range: &OffsetRange, width: i64, count: usize) -> Self {
+        let end = range.until.unwrap_or(range.from);
+        Self { begin: range.from, from: end, until: end, width, missing: count, candidates: VecDeque::new() }
     }
 
     /// Returns the window before the last one, if more records are needed and available.
-    fn next_window(&mut self, partition: &TopicPartition, count: usize) -> Option<OffsetRange> {
-        if self.found >= count || self.from <= self.begin {
+    fn next_window(&mut self, partition: &TopicPartition) -> Option<OffsetRange> {
+        if self.missing == 0 || self.from <= self.begin {
             return None;
         }
-        let until = self.from;
-        self.from = Offset(until.0.saturating_sub(self.width)).max(self.begin);
+        self.until = self.from;
+        self.from = Offset(self.until.0.saturating_sub(self.width)).max(self.begin);
         self.width = self.width.saturating_mul(GROWTH);
-        Some(OffsetRange { topic_partition: partition.clone(), from: self.from, until: Some(until) })
+        Some(OffsetRange { topic_partition: partition.clone(), from: self.from, until: Some(self.until) })
+    }
+
+    /// Adds the next record of the window. Returns it at once if too few offsets follow to displace it, which saves
+    /// storing the last records of all partitions.
+    fn add(&mut self, offset: Offset, record: Ranked<T>) -> Option<Ranked<T>> {
+        if self.candidates.len() >= self.missing {
+            self.candidates.pop_front()?;
+        }
+
+        let later_offsets = usize::try_from(self.until - offset - 1).unwrap_or(usize::MAX);
+        if later_offsets < self.missing {
+            self.missing -= 1;
+            return Some(record);
+        }
+        self.candidates.push_back(record);
+        None
+    }
+
+    /// Returns the candidates that no later record of the window has displaced.
+    fn end_window(&mut self) -> impl Iterator<Item = Ranked<T>> {
+        self.missing -= self.candidates.len();
+        std::mem::take(&mut self.candidates).into_iter()
     }
 }
 
