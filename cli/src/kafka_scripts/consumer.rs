@@ -262,10 +262,10 @@ impl Reading {
         })
         .await;
 
-        if !commits {
-            self.positions.clear();
-        }
-        let leaving = async { member.commit(&self.positions).await.and(member.leave().await) };
+        let leaving = async {
+            let committed = if commits { member.commit(&self.positions).await } else { Ok(()) };
+            committed.and(member.leave().await)
+        };
         if outcome.is_err() {
             // After an error or an interrupt, leaving gets only a short time, and its result is ignored.
             signals::leave(leaving).await;

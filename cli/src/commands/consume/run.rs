@@ -65,13 +65,6 @@ enum PrintResult {
     Unreadable,
 }
 
-/// State of the periodic commits of a group member.
-struct CommitSchedule {
-    /// True if there may be positions to commit.
-    is_pending: bool,
-    last_attempt: Instant,
-}
-
 /// State of a run.
 #[derive(Debug)]
 pub struct Run {
@@ -313,17 +306,17 @@ impl Run {
         commits: bool,
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
-        let mut schedule = CommitSchedule { is_pending: false, last_attempt: Instant::now() };
+        let mut last_commit = Instant::now();
         while let Some(event) = member.next().await? {
             match event {
                 GroupEvent::Assigned(partitions) => {
                     self.forget_previous_assignment(member);
-                    schedule.is_pending = commits;
                     context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
                 }
-                GroupEvent::Revoking => {
+                GroupEvent::Revoking | GroupEvent::Idle => {
                     if commits {
                         self.commit(member, context).await?;
+                        last_commit = Instant::now();
                     }
                 }
                 GroupEvent::Read(event) => {
@@ -338,19 +331,13 @@ impl Run {
                         PrintResult::All => {}
                     }
 
-                    schedule.is_pending = commits;
-                    if schedule.is_pending && schedule.last_attempt.elapsed() >= COMMIT_INTERVAL {
-                        self.commit_pending(&mut schedule, member, context).await?;
+                    if commits && last_commit.elapsed() >= COMMIT_INTERVAL {
+                        self.commit(member, context).await?;
+                        last_commit = Instant::now();
                     }
                 }
                 GroupEvent::Delayed(error) => {
                     context.warn(&format!("warning: {}; retrying", with_causes(&error)))
-                }
-                GroupEvent::Idle => {
-                    // Commit the last printed records even if no others follow.
-                    if schedule.is_pending {
-                        self.commit_pending(&mut schedule, member, context).await?;
-                    }
                 }
             }
         }
@@ -373,26 +360,13 @@ impl Run {
         member.put_back(chunk, first_unprinted);
     }
 
-    /// Commits the positions, and restarts the interval. After a temporary failure, the commit stays pending.
-    async fn commit_pending(
-        &self,
-        schedule: &mut CommitSchedule,
-        member: &mut GroupConsumer,
-        context: &mut Context,
-    ) -> Result<(), CliError> {
-        let is_committed = self.commit(member, context).await?;
-        *schedule = CommitSchedule { is_pending: !is_committed, last_attempt: Instant::now() };
-        Ok(())
-    }
-
-    /// Commits the positions. If this fails temporarily, prints the error and returns false, so that a run that follows
-    /// can retry.
-    async fn commit(&self, member: &mut GroupConsumer, context: &mut Context) -> Result<bool, CliError> {
+    /// Commits the positions. If this fails temporarily, a run that follows prints the error and continues.
+    async fn commit(&self, member: &mut GroupConsumer, context: &mut Context) -> Result<(), CliError> {
         match member.commit(&self.positions).await {
-            Ok(()) => Ok(true),
+            Ok(()) => Ok(()),
             Err(error) if self.follows && is_temporary(&error) => {
                 context.note(&format!("{}; retrying", with_causes(&error)));
-                Ok(false)
+                Ok(())
             }
             Err(error) => Err(error.into()),
         }

@@ -1,7 +1,7 @@
 //! Looks up the start offsets of new partitions. Each leader is asked separately, so that an unavailable partition does
 //! not delay the others. A requested offset outside the log is replaced, and reported.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
@@ -77,6 +77,28 @@ impl Consumer {
         self.add_plan(plan, committed.map(Resume::Committed));
     }
 
+    /// Returns the offset at which reading of a planned partition has started, if that is known and inside the log.
+    pub(crate) fn start_of(&self, partition: &TopicPartition) -> Option<Offset> {
+        self.starts.get(partition).copied()
+    }
+
+    /// Sends the lookups that are due, and waits for those of these partitions, without retries. Cancel safe.
+    pub(crate) async fn finish_lookups(
+        &mut self,
+        partitions: &BTreeSet<TopicPartition>,
+    ) -> Result<(), Error> {
+        self.locate(Instant::now());
+        while self
+            .locating
+            .iter()
+            .any(|(partition, lookup)| lookup.is_asking && partitions.contains(partition))
+        {
+            let Some(Ok(result)) = self.flights.join_next().await else { break };
+            self.handle_result(result)?;
+        }
+        Ok(())
+    }
+
     /// Looks up the bounds of a partition whose position is out of range.
     pub(super) fn locate_again(&mut self, partition: &TopicPartition) {
         let Some(reading) = self.readings.remove(partition) else { return };
@@ -97,7 +119,8 @@ impl Consumer {
     fn start_reading(&mut self, locating: &UnlocatedPartition, located: LocatedRange) {
         let partition = &locating.plan.topic_partition;
         let open_transaction = located.open_transaction();
-        let bounds = format!("the log starts at {} and ends at {}", located.log_start, located.log_end);
+        let log_end = located.log_end;
+        let bounds = format!("the log starts at {} and ends at {log_end}", located.log_start);
         let Some((range, notice)) = locating.resolve(located) else {
             let reason = format!("the offset is out of range: {bounds}");
             let code = ErrorCode::OFFSET_OUT_OF_RANGE;
@@ -106,6 +129,9 @@ impl Consumer {
 
         for notice in notice.into_iter().chain(open_transaction) {
             self.notify(partition, notice);
+        }
+        if range.from <= log_end {
+            self.starts.entry(partition.clone()).or_insert(range.from);
         }
         self.positions.entry(partition.clone()).or_insert(range.from);
         self.readings.insert(partition.clone(), PartitionReader::of(range));

@@ -145,6 +145,8 @@ pub struct Consumer {
     locating: BTreeMap<TopicPartition, UnlocatedPartition>,
     /// Offset after the records that the caller has received, for each partition whose start is known.
     positions: BTreeMap<TopicPartition, Offset>,
+    /// Offset at which reading has started, for each planned partition that starts inside its log.
+    starts: BTreeMap<TopicPartition, Offset>,
     /// Last known number of partitions of the topics whose growth is reported.
     watched: BTreeMap<Arc<str>, usize>,
     flights: TaskSet<RequestResult>,
@@ -170,6 +172,7 @@ impl Consumer {
             readings: BTreeMap::new(),
             locating: BTreeMap::new(),
             positions: BTreeMap::new(),
+            starts: BTreeMap::new(),
             watched: BTreeMap::new(),
             flights: TaskSet::new(),
             busy: BTreeSet::new(),
@@ -188,6 +191,7 @@ impl Consumer {
         self.events.clear();
         self.ready_bytes = 0;
         self.locating.clear();
+        self.starts.clear();
         self.positions = spans.iter().map(|span| (span.topic_partition.clone(), span.from)).collect();
         self.readings =
             spans.into_iter().map(|span| (span.topic_partition.clone(), PartitionReader::of(span))).collect();
@@ -256,10 +260,7 @@ impl Consumer {
             };
             tokio::select! {
                 Some(joined) = self.flights.join_next() => match joined {
-                    Ok(RequestResult::Located(found)) => self.located(found),
-                    Ok(RequestResult::Fetched { leader, partitions, outcome }) => {
-                        self.fetched(leader, &partitions, outcome)?;
-                    }
+                    Ok(result) => self.handle_result(result)?,
                     // Without this, its partitions would wait forever for a response.
                     Err(lost) if lost.is_panic() => std::panic::resume_unwind(lost.into_panic()),
                     Err(_) => {}
@@ -268,6 +269,16 @@ impl Consumer {
             }
             self.may_fetch = true;
         }
+    }
+
+    fn handle_result(&mut self, result: RequestResult) -> Result<(), Error> {
+        match result {
+            RequestResult::Located(found) => self.located(found),
+            RequestResult::Fetched { leader, partitions, outcome } => {
+                self.fetched(leader, &partitions, outcome)?
+            }
+        }
+        Ok(())
     }
 
     /// Updates the position of the caller, who is about to receive this event.
@@ -291,6 +302,7 @@ impl Consumer {
     /// Gives up a partition after a permanent error.
     fn lose(&mut self, partition: &TopicPartition, error: Error) {
         self.readings.remove(partition);
+        self.starts.remove(partition);
         self.events.push_back(ReadEvent::Lost { topic_partition: partition.clone(), error });
     }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use kr_wire::ids::Offset;
@@ -16,6 +17,9 @@ use crate::consumer_protocol;
 use crate::error::Error;
 use crate::metadata_request::Topics;
 use crate::routing::METADATA_MAX_AGE;
+
+/// Maximum time for which a commit waits for the lookup of start offsets.
+const START_LOOKUP_WAIT: Duration = Duration::from_secs(1);
 
 /// Number of partitions that the leader of a group has assigned, for each topic that a member subscribes to.
 #[derive(Debug)]
@@ -96,6 +100,11 @@ impl GroupConsumer {
             is_assigned && !is_overtaken
         });
 
+        self.uncommitted =
+            partitions.iter().filter(|partition| committed(partition).is_none()).cloned().collect();
+        // A partition that is assigned again may have lost its committed offset.
+        self.committed.retain(|partition, _| !self.uncommitted.contains(partition));
+
         // The counts at the first assignment show which partitions are added later.
         for topic in &self.options.topics {
             let count = self.client.view().topic(topic).map(|topic| topic.partitions.len());
@@ -117,6 +126,24 @@ impl GroupConsumer {
             self.consumer.add_committed(plan, position);
         }
         Ok(())
+    }
+
+    /// Returns the positions, and the start offsets of the other partitions that have no committed offset.
+    pub(super) async fn with_start_offsets(
+        &mut self,
+        positions: &BTreeMap<TopicPartition, Offset>,
+    ) -> BTreeMap<TopicPartition, Offset> {
+        // A short run can end before all leaders have answered. A leader that fails must not prevent the commit.
+        let _ =
+            tokio::time::timeout(START_LOOKUP_WAIT, self.consumer.finish_lookups(&self.uncommitted)).await;
+
+        let mut offsets = positions.clone();
+        for partition in &self.uncommitted {
+            if let Some(start) = self.consumer.start_of(partition) {
+                offsets.entry(partition.clone()).or_insert(start);
+            }
+        }
+        offsets
     }
 
     /// Returns true if the partition was added to its topic after the first assignment.

@@ -10,7 +10,7 @@
 mod assignment;
 mod read_epochs;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -134,6 +134,8 @@ pub struct GroupConsumer {
     resumed: BTreeMap<TopicPartition, Offset>,
     /// Offsets of the last successful commit.
     committed: BTreeMap<TopicPartition, Offset>,
+    /// Assigned partitions in which the group has no committed offset.
+    uncommitted: BTreeSet<TopicPartition>,
     read_epochs: ReadEpochs,
 }
 
@@ -152,6 +154,7 @@ impl GroupConsumer {
             first_counts: BTreeMap::new(),
             resumed: BTreeMap::new(),
             committed: BTreeMap::new(),
+            uncommitted: BTreeSet::new(),
             read_epochs: ReadEpochs::default(),
         }
     }
@@ -407,7 +410,11 @@ impl GroupConsumer {
 
     /// Commits offsets as a member of the current generation, unless all of them are committed already. Fails with
     /// UNKNOWN_MEMBER_ID while it is outside the group.
+    ///
+    /// A partition with neither a position nor a committed offset gets the offset at which reading has started. Otherwise,
+    /// the next member that starts at the end would skip the records that are written in between.
     pub async fn commit(&mut self, positions: &BTreeMap<TopicPartition, Offset>) -> Result<(), Error> {
+        let positions = self.with_start_offsets(positions).await;
         let is_committed = |(topic_partition, offset)| self.committed.get(topic_partition) == Some(offset);
         if positions.iter().all(is_committed) {
             return Ok(());
@@ -453,7 +460,8 @@ impl GroupConsumer {
         };
         let (code, _) = self.ask("commit offsets", build, first_error).await?;
         code.ok().map_err(|code| Error::broker(what, code, None))?;
-        self.committed.clone_from(positions);
+        self.uncommitted.retain(|partition| !positions.contains_key(partition));
+        self.committed = positions;
         Ok(())
     }
 
