@@ -108,7 +108,7 @@ pub async fn read_next_records(
     lookup: RecordLookup,
 ) {
     let mut wanted = wanted_records(observations);
-    let open_from = open_transaction_starts(observations);
+    let open_from = open_transaction_starts(observations.iter().flat_map(|seen| &seen.positions));
 
     let mut bytes_left = lookup.bytes;
     let mut largest_bytes = None;
@@ -138,9 +138,30 @@ pub async fn read_next_records(
     }
 }
 
+/// Returns true for each partition in which a record follows the position of a group, and false if only transaction markers
+/// and aborted records do. Partitions with unknown bounds are left out.
+pub async fn has_unread_records(
+    client: &Client,
+    positions: &Positions,
+) -> BTreeMap<TopicPartition, Result<bool, Error>> {
+    let mut offsets = BTreeMap::new();
+    for (partition, position) in positions {
+        if let Some(next) = position.next_offset().or(position.log.start)
+            && position.log.stable_end.is_some()
+            && Some(next) < position.log.end
+        {
+            offsets.insert(partition.clone(), next);
+        }
+    }
+
+    let found = first_records(client, &offsets, &open_transaction_starts(positions.iter())).await;
+    found.into_iter().map(|(partition, first)| (partition, first.map(|record| record.is_some()))).collect()
+}
+
 /// Returns the last stable offset of each partition that has an open transaction.
-fn open_transaction_starts(observations: &[&mut GroupObservation]) -> BTreeMap<TopicPartition, Offset> {
-    let positions = observations.iter().flat_map(|seen| &seen.positions);
+fn open_transaction_starts<'a>(
+    positions: impl Iterator<Item = (&'a TopicPartition, &'a Position)>,
+) -> BTreeMap<TopicPartition, Offset> {
     positions
         .filter(|(_, position)| position.log.stable_end < position.log.end)
         .filter_map(|(partition, position)| Some((partition.clone(), position.log.stable_end?)))

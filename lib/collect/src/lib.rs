@@ -14,7 +14,9 @@ mod zookeeper;
 
 pub use certificates::CertificateReader;
 pub use connectors::connectors;
-pub use groups::{GroupPositions, RecordLookup, add_group_facts, group_positions, read_next_records};
+pub use groups::{
+    GroupPositions, RecordLookup, add_group_facts, group_positions, has_unread_records, read_next_records,
+};
 pub use history::history;
 pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};
 pub use readiness::{added_replicas, is_isr_full, is_quorum_full};

@@ -10,6 +10,7 @@ use kr_wire::ids::NodeId;
 
 use crate::cluster::unconfirmed;
 use crate::error::OpsError;
+use crate::group::drained;
 use crate::report::hidden_failure;
 
 /// Condition to wait for.
@@ -257,12 +258,20 @@ async fn group(client: &Client, id: &str, wanted: &str) -> Result<(bool, String)
 }
 
 async fn lag(client: &Client, id: &str, below: i64) -> Result<(bool, String), OpsError> {
-    let positions = match client.describe_group(id).await {
+    let mut positions = match client.describe_group(id).await {
         Ok(group) => client.positions_of(&group).await?,
         Err(error) if error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND) => Positions::new(),
         Err(error) => return Err(error.into()),
     };
-    Ok(lag_below(&positions, below))
+
+    let unreadable = drained::clear_lag(client, &mut positions, below).await;
+    let (is_below, seen) = lag_below(&positions, below);
+    match unreadable {
+        Some(error) if !is_below => {
+            Ok((false, format!("{seen}, which may include transaction markers ({error})")))
+        }
+        _ => Ok((is_below, seen)),
+    }
 }
 
 /// Returns true if the lag of a group is below the limit. An unknown lag never is.

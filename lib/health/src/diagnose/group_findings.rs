@@ -85,7 +85,7 @@ impl GroupEvidence {
         let has = |ids: &[FindingId]| {
             findings.iter().any(|finding| finding.is_problem && ids.contains(&finding.id))
         };
-        let is_caught_up = self.second.total().exact() == Some(0);
+        let is_caught_up = self.second.is_caught_up();
         match () {
             () if has(&[NoMembers]) => GroupVerdict::Dead,
             () if has(REBALANCES) => GroupVerdict::Rebalancing,

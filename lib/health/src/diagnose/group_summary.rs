@@ -80,7 +80,9 @@ impl GroupEvidence {
 
         // A slow group lags even in the partitions in which it makes progress.
         let is_affected = |partition: &&TopicPartition| {
-            seen.lag(partition) != Some(0) && (kind == CauseKind::SlowGroup || !self.has_moved(partition))
+            seen.lag(partition) != Some(0)
+                && !seen.has_no_next_record(partition)
+                && (kind == CauseKind::SlowGroup || !self.has_moved(partition))
         };
         let stalled: Vec<&TopicPartition> = self.read_partitions().filter(is_affected).collect();
         let mut wait_starts: Vec<Since> =

@@ -48,6 +48,20 @@ impl GroupObservation {
         self.positions.values().collect()
     }
 
+    /// Returns true if the group has read every record. Transaction markers and aborted records may remain as lag.
+    pub(crate) fn is_caught_up(&self) -> bool {
+        let mut lagging = self.positions.iter().filter(|(_, position)| position.unread() != Some(0));
+        self.total().exact().is_some() && lagging.all(|(partition, _)| self.has_no_next_record(partition))
+    }
+
+    /// Returns true if a fetch has found no record after the committed offset of a partition.
+    pub(crate) fn has_no_next_record(&self, partition: &TopicPartition) -> bool {
+        self.times
+            .partitions
+            .get(partition)
+            .is_some_and(|times| matches!(times.next, Some(NextRecord::Missing)))
+    }
+
     /// Returns the committed offset of a partition.
     pub fn committed(&self, partition: &TopicPartition) -> Option<Offset> {
         self.positions.get(partition).and_then(Position::offset)

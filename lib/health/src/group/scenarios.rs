@@ -133,7 +133,7 @@ pub(crate) fn watched(offsets: [(i64, i64); 3]) -> GroupEvidence {
 fn transaction_marker_at_the_end_is_not_an_unread_record() {
     let mut case = case(observation(0, Some(9), 0, 10, 10), observation(6_000, Some(9), 0, 10, 10));
     case.second.times.partitions.entry(topic_partition(0)).or_default().set_next(NextRecord::Missing);
-    assert_eq!(diagnosis(&case), ("working", vec![]));
+    assert_eq!(diagnosis(&case), ("caught up", vec![]));
     case.first.group.members.clear();
     case.second.group.members.clear();
     assert_eq!(diagnosis(&case).0, "empty");
