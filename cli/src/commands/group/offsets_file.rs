@@ -11,11 +11,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{CommittedOffset, TopicPartition};
 use kr_ops::group::reset::positions::FileOffsets;
 use kr_text::whole::Whole;
 use kr_text::{document, escape, file, names, spreadsheet};
-use kr_wire::ids::PartitionId;
+use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use serde::Deserialize;
 
 use crate::output::render::quote_style;
@@ -52,6 +52,8 @@ struct Columns {
     topic: usize,
     partition: usize,
     offset: usize,
+    leader_epoch: Option<usize>,
+    metadata: Option<usize>,
 }
 
 #[derive(Deserialize)]
@@ -65,6 +67,8 @@ struct Entry {
     topic: String,
     partition: Whole<i64>,
     offset: Whole<i64>,
+    leader_epoch: Option<Whole<i64>>,
+    metadata: Option<String>,
 }
 
 /// Reads a file in any of the formats.
@@ -97,7 +101,7 @@ fn items(documents: Vec<Document>) -> Vec<Entry> {
 
 fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
     let mut offsets = FileOffsets::new();
-    for Entry { group, topic, partition, offset } in entries {
+    for Entry { group, topic, partition, offset, leader_epoch, metadata } in entries {
         let partition = partition.0.to_string();
         let offset = offset.0.to_string();
         let wrong = |reason: String| FileError::Document(format!("{topic}-{partition}: {reason}"));
@@ -108,6 +112,7 @@ fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
         }
 
         let topic_partition = TopicPartition::new(topic.trim(), PartitionId(index));
+        let offset = saved_offset(offset, leader_epoch.map(|epoch| epoch.0), metadata);
         if !add(&mut offsets, group, (topic_partition.clone(), offset))? {
             return Err(FileError::Document(format!("duplicate entry for {topic_partition}")));
         }
@@ -115,11 +120,20 @@ fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
     Ok(offsets)
 }
 
+fn saved_offset(offset: i64, leader_epoch: Option<i64>, metadata: Option<String>) -> CommittedOffset {
+    CommittedOffset {
+        offset: Offset(offset),
+        leader_epoch: leader_epoch.and_then(|epoch| LeaderEpoch::from_wire(i32::try_from(epoch).ok()?)),
+        metadata: metadata.unwrap_or_default(),
+        lag: None,
+    }
+}
+
 /// Adds an offset. Returns false if the group already has one for the partition.
 fn add(
     offsets: &mut FileOffsets,
     group: Option<String>,
-    (partition, offset): (TopicPartition, i64),
+    (partition, offset): (TopicPartition, CommittedOffset),
 ) -> Result<bool, FileError> {
     let is_new = offsets.entry(group).or_default().insert(partition, offset).is_none();
     if offsets.len() > GROUPS_MAX { Err(FileError::TooLarge) } else { Ok(is_new) }
@@ -189,7 +203,7 @@ fn with_delimiter(text: &str) -> (Cow<'_, str>, u8) {
 struct OffsetLine {
     group: Option<String>,
     topic_partition: TopicPartition,
-    offset: i64,
+    offset: CommittedOffset,
 }
 
 impl OffsetLine {
@@ -222,7 +236,10 @@ impl OffsetLine {
         if group.as_deref() == Some("") {
             return Err(NO_GROUP.to_owned());
         }
-        Ok(Self { group, topic_partition, offset })
+
+        let leader_epoch = columns.leader_epoch.and_then(|column| number(field(column)));
+        let metadata = columns.metadata.map(|column| unescaped(exact_if_quoted(record, column, text)));
+        Ok(Self { group, topic_partition, offset: saved_offset(offset, leader_epoch, metadata) })
     }
 }
 
@@ -262,6 +279,8 @@ impl Columns {
             topic: find(&["topic"])?,
             partition: find(&["partition"])?,
             offset: find(&["offset", "current-offset"])?,
+            leader_epoch: find(&["leader_epoch"]),
+            metadata: find(&["metadata"]),
         })
     }
 
@@ -279,7 +298,14 @@ impl Columns {
             _ => return None,
         };
         let group = (first == 1).then_some(0);
-        Some(Self { group, topic: first, partition: first + 1, offset: first + 2 })
+        Some(Self {
+            group,
+            topic: first,
+            partition: first + 1,
+            offset: first + 2,
+            leader_epoch: None,
+            metadata: None,
+        })
     }
 }
 
@@ -356,6 +382,18 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
+
+    /// Reads a file, and keeps only the numbers of its offsets.
+    fn read(text: &str) -> Result<BTreeMap<Option<String>, BTreeMap<TopicPartition, i64>>, FileError> {
+        let mut groups = BTreeMap::new();
+        for (group, offsets) in super::read(text)? {
+            groups.insert(
+                group,
+                offsets.into_iter().map(|(partition, saved)| (partition, saved.offset.0)).collect(),
+            );
+        }
+        Ok(groups)
+    }
 
     fn topic_partition(topic: &str, partition: i32) -> TopicPartition {
         TopicPartition::new(topic, PartitionId(partition))

@@ -4,6 +4,8 @@
 //! The log stores where each epoch begins, but not which broker was the leader. Epochs without records are missing,
 //! except the latest one.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use kafka_protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
@@ -11,7 +13,7 @@ use kafka_protocol::messages::{BrokerId, OffsetForLeaderEpochRequest, TopicName}
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::messages::offset_for_leader_epoch_response::EpochEndOffset;
 
-use super::{check_code, wire_text};
+use super::{all_results, check_code, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
@@ -19,6 +21,9 @@ use crate::topic_partition::TopicPartition;
 
 /// `OffsetsForLeaderEpochRequest.DEBUGGING_REPLICA_ID`: neither a consumer nor a follower.
 const DEBUGGING_REPLICA_ID: i32 = -2;
+
+/// Maximum number of concurrent requests for the ends of epochs.
+const LOOKUPS_AT_ONCE: usize = 128;
 
 /// End of an epoch in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -133,23 +138,51 @@ impl Client {
     ) -> Result<EpochHistory, Error> {
         let mut walk = EpochWalk::new(latest, log_start, max_steps);
         while let Some(epoch) = walk.question() {
-            let what = format!("look up epoch {epoch} of {topic_partition}");
-            let route = Route::Leader(&topic_partition.topic, topic_partition.partition);
-            let answer = self
-                .request(
-                    route,
-                    &what,
-                    |version| request(topic_partition, epoch, version),
-                    |response| {
-                        let mut ends = response.topics.iter().flat_map(|topic| &topic.partitions);
-                        ends.try_for_each(|end| check_code(what.clone(), end.error_code, None))
-                    },
-                )
-                .await?;
-            let mut ends = answer.response.topics.iter().flat_map(|topic| &topic.partitions);
-            walk.answer(ends.next().and_then(end_of));
+            walk.answer(self.end_of_epoch(topic_partition, epoch).await?);
         }
         Ok(walk.history)
+    }
+
+    /// Returns the end offsets of leader epochs. Leaves out those that a log does not have, and those whose lookup fails.
+    pub async fn ends_of_epochs(
+        &self,
+        epochs: BTreeSet<(TopicPartition, LeaderEpoch)>,
+    ) -> BTreeMap<(TopicPartition, LeaderEpoch), Offset> {
+        let mut ends = BTreeMap::new();
+        for part in Vec::from_iter(epochs).chunks(LOOKUPS_AT_ONCE) {
+            let lookups = part.iter().cloned().map(|(partition, epoch)| {
+                let client = self.clone();
+                async move {
+                    let found = client.end_of_epoch(&partition, epoch).await.ok()??;
+                    (found.epoch == epoch).then_some(((partition, epoch), found.end))
+                }
+            });
+            let lookups = lookups.collect();
+            ends.extend(all_results(lookups).await.into_iter().flatten());
+        }
+        ends
+    }
+
+    async fn end_of_epoch(
+        &self,
+        topic_partition: &TopicPartition,
+        epoch: LeaderEpoch,
+    ) -> Result<Option<EpochEnd>, Error> {
+        let what = format!("look up epoch {epoch} of {topic_partition}");
+        let route = Route::Leader(&topic_partition.topic, topic_partition.partition);
+        let answer = self
+            .request(
+                route,
+                &what,
+                |version| request(topic_partition, epoch, version),
+                |response| {
+                    let mut ends = response.topics.iter().flat_map(|topic| &topic.partitions);
+                    ends.try_for_each(|end| check_code(what.clone(), end.error_code, None))
+                },
+            )
+            .await?;
+        let mut ends = answer.response.topics.iter().flat_map(|topic| &topic.partitions);
+        Ok(ends.next().and_then(end_of))
     }
 }
 

@@ -17,7 +17,8 @@ use kr_ops::group::changeable;
 use kr_ops::group::reset::changes;
 use kr_ops::group::reset::plan::RequestedPosition;
 use kr_ops::group::reset::positions::{
-    FileOffsets, GROUPS_NAMED, Target, positions_in, requested_positions, source, warn_of_new_groups,
+    FileOffsets, GROUPS_NAMED, Source, Target, positions_in, requested_positions, restore_saved, source,
+    warn_of_new_groups,
 };
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::log_position::{PositionError, check_offset};
@@ -130,8 +131,11 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     let (wanted, more) =
         requested_positions(&client, &source, &args.topics.topics, args.topics.all_topics, standing).await?;
     failures.extend(more);
-    let (changes, more) = changes::plan(&client, wanted).await;
+    let (mut changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);
+    if let Source::File(file) = &source {
+        restore_saved(&client, file, &mut changes).await;
+    }
 
     check_position(&args.to, &changes)?;
     warn_of_new_groups(&client, &changes, context).await;

@@ -40,7 +40,7 @@ pub struct GroupChange {
     pub rows: Vec<OffsetChange>,
     /// Committed offsets before the change, for `kr undo`.
     pub before: Offsets,
-    /// Offsets copied from another group, with their metadata.
+    /// Offsets copied from another group or a file, with their metadata.
     pub copied: BTreeMap<TopicPartition, CommittedOffset>,
 }
 

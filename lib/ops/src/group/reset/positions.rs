@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use kr_client::Client;
-use kr_client::admin::{Offsets, TopicPartition};
+use kr_client::admin::{CommittedOffset, Offsets, TopicPartition};
+use kr_client::{Attempt, Client, Error, ErrorCode};
 use kr_text::count::counted;
 use kr_text::spelling;
+use kr_wire::ids::Offset;
 
 use super::changes::{self, RequestedPositions};
 use super::plan::RequestedPosition;
@@ -38,7 +39,7 @@ pub enum Target {
 }
 
 /// Offsets by group (`None` if the file contains no groups) and partition.
-pub type FileOffsets = BTreeMap<Option<String>, BTreeMap<TopicPartition, i64>>;
+pub type FileOffsets = BTreeMap<Option<String>, Offsets>;
 
 /// Maximum number of groups that a message lists.
 pub const GROUPS_NAMED: usize = 5;
@@ -122,6 +123,12 @@ pub async fn requested_positions(
     for (group, offsets) in offsets {
         let Some(standing) = groups.get(&group).cloned() else { continue };
         let positions = match source {
+            Source::Position(_) if all_topics && standing.state.is_none() && offsets.is_empty() => {
+                let error =
+                    Error::broker(Attempt::on_group("find", &group), ErrorCode::GROUP_ID_NOT_FOUND, None);
+                failures.push(Failure::of(group, &error));
+                continue;
+            }
             Source::Position(_) if all_topics => offsets
                 .keys()
                 .filter_map(|partition| Some((partition.clone(), *shared_positions.get(partition)?)))
@@ -134,14 +141,48 @@ pub async fn requested_positions(
                 chosen(copied, choices)
             }
             Source::File(file) => {
-                // Offsets without a group apply to every group.
-                let listed = file.get(&Some(group.clone())).into_iter().chain(file.get(&None)).flatten();
-                chosen(listed.map(|(partition, offset)| (partition.clone(), *offset)), choices)
+                let listed = listed_for(file, &group);
+                chosen(listed.map(|(partition, saved)| (partition.clone(), saved.offset.0)), choices)
             }
         };
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
     Ok((wanted, failures))
+}
+
+/// Returns the offsets of a group in a file. Offsets without a group apply to every group.
+fn listed_for<'a>(
+    file: &'a FileOffsets,
+    group: &str,
+) -> impl Iterator<Item = (&'a TopicPartition, &'a CommittedOffset)> {
+    file.get(&Some(group.to_owned())).into_iter().chain(file.get(&None)).flatten()
+}
+
+/// Adds the metadata and the leader epochs in a file to the planned offsets.
+///
+/// An epoch is restored only if the log has it, up to the offset. The file may be edited or belong to an earlier topic of
+/// this name, and with a wrong epoch, a consumer would assume that the log was truncated (KIP-320).
+pub async fn restore_saved(client: &Client, file: &FileOffsets, changes: &mut [changes::GroupChange]) {
+    let mut epochs = BTreeSet::new();
+    for change in changes.iter_mut() {
+        let listed: BTreeMap<_, _> = listed_for(file, &change.group).collect();
+        for row in &change.rows {
+            let partition = row.topic_partition();
+            let Some(&saved) = listed.get(&partition) else { continue };
+            let offset = Offset(row.new);
+            let leader_epoch = if offset == saved.offset { saved.leader_epoch } else { None };
+            epochs.extend(leader_epoch.map(|epoch| (partition.clone(), epoch)));
+            change.copied.insert(partition, CommittedOffset { offset, leader_epoch, ..saved.clone() });
+        }
+    }
+
+    let ends = client.ends_of_epochs(epochs).await;
+    for (partition, saved) in changes.iter_mut().flat_map(|change| &mut change.copied) {
+        let end = saved.leader_epoch.and_then(|epoch| ends.get(&(partition.clone(), epoch)));
+        if end.is_none_or(|end| *end < saved.offset) {
+            saved.leader_epoch = None;
+        }
+    }
 }
 
 /// Returns the offsets of the selected partitions.
