@@ -20,6 +20,7 @@ mod on_call;
 mod other_clusters;
 mod partial_rights;
 mod perf;
+mod positions;
 mod procedures;
 mod produce;
 mod random_plans;
