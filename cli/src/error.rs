@@ -84,6 +84,14 @@ pub fn stdout_error(error: io::Error) -> CliError {
     CliError::new(kind, "cannot write to standard output").caused_by(error)
 }
 
+/// Lets a command continue to its own exit code after the reader of its output has ended.
+pub fn ignore_closed_pipe(written: Result<(), CliError>) -> Result<(), CliError> {
+    match written {
+        Err(error) if error.kind == Kind::ClosedPipe => Ok(()),
+        other => other,
+    }
+}
+
 /// Prints the error to stderr and returns the exit code.
 pub fn report(error: CliError, io: &mut Io) -> Exit {
     if error.kind != Kind::ClosedPipe {

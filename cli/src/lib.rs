@@ -188,7 +188,7 @@ fn run_in_new_runtime(
     drop(subscriber);
 
     let exit = outcome?;
-    context.io.flush()?;
+    error::ignore_closed_pipe(context.io.flush())?;
     Ok(exit)
 }
 

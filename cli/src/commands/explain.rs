@@ -76,7 +76,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         }
         context.warn(&format!("warning: {message}, but the lists may be incomplete"));
     } else if causes.is_empty() && !failures.is_empty() && context.view.format.is_for_people() {
-        context.io.print("no alarms in what could be checked\n")?;
+        context.io.print_result("no alarms in what could be checked\n")?;
     }
 
     let exit =

@@ -431,14 +431,13 @@ impl Context {
         match (&mut self.watched, metrics) {
             (_, Some(mut metrics)) => {
                 metrics.require(report.failures.is_empty() && incomplete.is_empty());
-                self.io.print(metrics.into_text())?;
+                self.io.print_result(metrics.into_text())?;
             }
             (Some(watched), None) if self.view.format == Format::Jsonl => {
                 watched.extend(render::named_items(report.items, &self.view)?)
             }
-            _ => self.io.print(render::render(report, &self.view, destination)?)?,
+            _ => self.io.print_result(render::render(report, &self.view, destination)?)?,
         }
-        self.io.flush()?;
 
         if let Some(warning) = crate::output::sort::warning(report.items, &self.view) {
             self.warn(&warning);

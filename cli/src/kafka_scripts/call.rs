@@ -173,7 +173,7 @@ impl Call {
 
     /// Prints a line to standard output.
     pub(super) fn print(&mut self, line: &str) -> Result<(), ScriptError> {
-        Ok(self.context.io.print(format!("{line}\n"))?)
+        Ok(self.context.io.print_result(format!("{line}\n"))?)
     }
 }
 

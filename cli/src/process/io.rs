@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal, Read, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::error::{CliError, stdout_error};
+use crate::error::{CliError, ignore_closed_pipe, stdout_error};
 use crate::process::ask::{AnswerSource, Terminal};
 
 /// Maximum length of a password on standard input.
@@ -122,6 +122,11 @@ impl Io {
     /// without a message.
     pub fn print(&mut self, text: impl AsRef<[u8]>) -> Result<(), CliError> {
         self.stdout.write_all(text.as_ref()).map_err(stdout_error)
+    }
+
+    /// Writes and flushes a finished result. A closed pipe is ignored, so that the command still reports its failures.
+    pub fn print_result(&mut self, text: impl AsRef<[u8]>) -> Result<(), CliError> {
+        ignore_closed_pipe(self.print(text).and_then(|()| self.flush()))
     }
 
     /// Flushes the buffer of stdout.

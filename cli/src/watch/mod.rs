@@ -62,8 +62,7 @@ pub(crate) async fn run(
             return Ok(Exit::INTERRUPTED);
         }
         if is_first && round.is_fatal {
-            context.io.print(&round.stdout)?;
-            context.io.flush()?;
+            context.io.print_result(&round.stdout)?;
             context.io.print_stderr(round.stderr.trim_end());
             return Ok(round.exit);
         }

@@ -43,10 +43,11 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
         } else {
             printer.print_entries(file, context)
         };
-        printer.flush(context)?;
+        let flushed = printer.flush(context).map_err(FileError::Output);
 
-        match outcome {
+        match outcome.and(flushed) {
             Ok(()) => {}
+            Err(FileError::Output(error)) if error.kind == Kind::ClosedPipe => return Ok(exit),
             Err(FileError::Output(error)) => return Err(error),
             Err(FileError::Input(InspectError::Io(error))) => {
                 return Err(CliError::failed(format!("cannot read {}", file.path.display())).caused_by(error));

@@ -75,7 +75,7 @@ impl ExportArgs {
 /// Runs `kr export`.
 pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.schema {
-        context.io.print(kr_ops::manifest::SCHEMA)?;
+        context.io.print_result(kr_ops::manifest::SCHEMA)?;
         return Ok(Exit::DONE);
     }
     let scope = args.scope();
@@ -89,12 +89,11 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     match args.format {
         // An empty file would look like the export of an empty cluster.
         _ if is_empty && !failures.is_empty() => {}
-        FileFormat::Yaml => context.io.print(write::to_yaml(&manifest, &comments))?,
+        FileFormat::Yaml => context.io.print_result(write::to_yaml(&manifest, &comments))?,
         FileFormat::Json => {
-            context.io.print(json::pretty(&write::to_json(&manifest)).map_err(CliError::json)?)?
+            context.io.print_result(json::pretty(&write::to_json(&manifest)).map_err(CliError::json)?)?
         }
     }
-    context.io.flush()?;
 
     if !excepted_topics.is_empty() {
         let count = counted(excepted_topics.len(), "internal topic");

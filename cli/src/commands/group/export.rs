@@ -131,12 +131,11 @@ fn write_lines(
     if context.io.stdout_is_terminal {
         let text = String::from_utf8_lossy(&bytes).into_owned();
         for line in text.lines() {
-            context.io.print(format!("{}\n", escape(line)))?;
+            context.io.print_result(format!("{}\n", escape(line)))?;
         }
     } else {
-        context.io.print(bytes)?;
+        context.io.print_result(bytes)?;
     }
-    context.io.flush()?;
 
     if let Some(name) = formula {
         context.warn(&format!("warning: a spreadsheet would run the name \"{name}\" as a formula"));

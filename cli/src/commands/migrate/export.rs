@@ -11,7 +11,7 @@ use kr_migrate::source::dump::Dump;
 
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
-use crate::error::stdout_error;
+use crate::error::{ignore_closed_pipe, stdout_error};
 
 const EXAMPLES: &str = "Examples:
   kr migrate export --zookeeper zk1:2181,zk2:2181/kafka --out kafka.json.gz
@@ -40,10 +40,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let dump = Dump { taken_ms: Timestamp::now().as_millisecond(), ..args.source.tree(context).await? };
     match &args.out {
-        None => {
-            dump.write(&mut context.io.stdout).map_err(stdout_error)?;
-            context.io.flush()?;
-        }
+        None => ignore_closed_pipe(dump.write(&mut context.io.stdout).map_err(stdout_error))?,
         Some(path) => {
             write(&dump, path)?;
             context.note(&format!("{} written to {}", counted(dump.tree.len(), "node"), path.display()));

@@ -26,7 +26,7 @@ pub fn read_plan(
 pub fn write(path: &str, text: &str, context: &mut Context) -> Result<(), CliError> {
     let line = format!("{text}\n");
     if path == "-" {
-        return context.io.print(line);
+        return context.io.print_result(line);
     }
     std::fs::write(path, line)
         .map_err(|error| CliError::failed(format!("cannot write the plan {path}")).caused_by(error))
