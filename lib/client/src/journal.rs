@@ -161,8 +161,11 @@ impl Journal {
         for line in BufReader::new(file).split(b'\n') {
             match serde_json::from_slice(&line?) {
                 Ok(JournalLine::Begun { id, begun }) => {
-                    indexes.insert(id.clone(), entries.len());
-                    entries.push(JournalEntry { id, begun, ended: None, undone_by: None });
+                    let is_repeated = indexes.insert(id.clone(), entries.len()).is_some();
+                    entries.push(JournalEntry { id: id.clone(), begun, ended: None, undone_by: None });
+                    if is_repeated {
+                        number_equal_ids(&id, &mut entries, &mut indexes);
+                    }
                 }
                 Ok(JournalLine::Ended { id, ended }) => {
                     if let Some(index) = indexes.get(&id) {
@@ -202,6 +205,22 @@ impl Journal {
         bytes.insert(0, b'\n');
         bytes.push(b'\n');
         open_private(&self.file, ExistingFile::Append)?.write_all(&bytes)
+    }
+}
+
+/// Renames the entries with this id to `ID.1`, `ID.2` and so on. Releases before 0.7.0 could assign an id twice.
+fn number_equal_ids(id: &str, entries: &mut [JournalEntry], indexes: &mut BTreeMap<String, usize>) {
+    let equal = entries.iter_mut().enumerate().filter(|(_, entry)| entry.id.split('.').next() == Some(id));
+    let mut running = 0;
+    for (number, (index, entry)) in (1..).zip(equal) {
+        entry.id = format!("{id}.{number}");
+        indexes.insert(entry.id.clone(), index);
+        running += usize::from(entry.ended.is_none());
+    }
+
+    // If the changes overlap, the undo data that follows could belong to either.
+    if running > 1 {
+        indexes.remove(id);
     }
 }
 

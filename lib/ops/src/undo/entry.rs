@@ -33,7 +33,8 @@ pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEn
         1 => Ok(entries.remove(0)),
         0 => Err(OpsError::failed(format!("there is no change \"{id}\" in the journal"))
             .hint("list the changes with `kr journal`")),
-        count => Err(OpsError::usage(format!("\"{id}\" matches {count} changes"))),
+        count => Err(OpsError::usage(format!("\"{id}\" matches {count} changes"))
+            .hint("`kr journal` shows their full ids")),
     }
 }
 
