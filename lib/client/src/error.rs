@@ -17,6 +17,10 @@ use crate::required_right::{denied_resource, required_right};
 use crate::safety::Refusal;
 use crate::security_error::SecurityError;
 
+/// Advice for an advertised address that cannot be reached.
+const ADVERTISED_HINT: &str = "the cluster advertises this address; behind a forwarded port, use --address-map, for which \
+                               `kr context doctor` suggests the value";
+
 kr_text::named_enum! {
     /// Class of an error, which determines what the caller can do.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,6 +145,8 @@ pub enum Error {
         after: Duration,
         /// Error of the last attempt.
         source: Box<Error>,
+        /// True if all attempts are known to have failed while connecting.
+        is_unsent: bool,
     },
     /// The response could not be decoded.
     #[error("cannot read the response of {address} to {api}")]
@@ -290,12 +296,18 @@ impl Error {
             | Self::Malformed { .. }
             | Self::InvalidResponse { .. }
             | Self::Unconfirmed(_) => true,
+            Self::TimedOut { is_unsent: true, .. } => false,
             // If the broker rejected the last attempt, nothing was changed. Without a response, an earlier attempt may
             // have succeeded.
             Self::TimedOut { source, .. } => source.may_have_been_done() || source.code().is_none(),
             Self::Broker { code, .. } => *code == ErrorCode::REQUEST_TIMED_OUT,
             _ => false,
         }
+    }
+
+    /// Returns true if the same call may succeed later.
+    pub fn is_temporary(&self) -> bool {
+        crate::retry::is_temporary(self)
     }
 
     /// Returns true if authentication failed, as opposed to authorization.
@@ -346,6 +358,9 @@ impl Error {
     /// Advice for the user.
     pub fn hint(&self) -> Option<&'static str> {
         match self {
+            Self::TimedOut { source, .. } if matches!(**source, Self::Connect { .. }) => {
+                Some(ADVERTISED_HINT)
+            }
             Self::TimedOut { source, .. } | Self::NotSent(source) => source.hint(),
             Self::Unconfirmed(source) => source.hint(),
             Self::Refused(Refusal::ReadOnly(_)) => {
@@ -355,9 +370,9 @@ impl Error {
                 source.hint()
             }
             // A refusal shows that the address can be reached.
-            Self::Connect { source, .. } if source.kind() != io::ErrorKind::ConnectionRefused => Some(
-                "the cluster advertises this address; `kr context doctor` tests all of them, and suggests a tunnel",
-            ),
+            Self::Connect { source, .. } if source.kind() != io::ErrorKind::ConnectionRefused => {
+                Some(ADVERTISED_HINT)
+            }
             Self::NoAnswer { api: "DescribeQuorum", .. } => Some(
                 "only the active controller knows this, and there is none without a majority of the controllers; \
                  if it is only slow, allow more time with --timeout",
@@ -400,7 +415,9 @@ fn hint_of(code: ErrorCode) -> Option<&'static str> {
         ErrorCode::LEADER_NOT_AVAILABLE => {
             "no broker with an in-sync replica is running; see `kr topic describe` and `kr broker list`"
         }
-        ErrorCode::NETWORK_EXCEPTION => "`kr context doctor` tests the address of each broker",
+        ErrorCode::NETWORK_EXCEPTION => {
+            "`kr context doctor` tests the address of each broker; forwarded ports need --address-map"
+        }
         ErrorCode::INVALID_REPLICATION_FACTOR => "list the running brokers with `kr broker list`",
         ErrorCode::INVALID_TOPIC_EXCEPTION => {
             "a name has up to 249 characters: letters, digits, '.', '_' and '-'"
@@ -428,6 +445,7 @@ mod tests {
             what: "delete topics".to_owned(),
             after: Duration::from_secs(1),
             source: Box::new(source),
+            is_unsent: false,
         }
     }
 

@@ -116,6 +116,8 @@ pub(crate) struct RetryLoop<'a> {
     began: Instant,
     limit: Duration,
     attempt: u32,
+    /// True while all attempts have failed to connect.
+    is_unsent: bool,
 }
 
 impl<'a> RetryLoop<'a> {
@@ -123,7 +125,7 @@ impl<'a> RetryLoop<'a> {
     pub(crate) fn new(client: &'a Client, what: &'a str) -> Self {
         let options = client.options();
         let limit = options.deadline.limit(options.timeout);
-        Self { client, what, began: Instant::now(), limit, attempt: 0 }
+        Self { client, what, began: Instant::now(), limit, attempt: 0, is_unsent: true }
     }
 
     /// Returns the remaining time for a request.
@@ -149,6 +151,8 @@ impl<'a> RetryLoop<'a> {
             // No other node can replace a broker that was requested by its id.
             return Err(error);
         }
+
+        self.is_unsent &= matches!(error, Error::Connect { .. } | Error::NoBroker { .. });
         let pause = retry::pause(self.client.options(), self.attempt, rand::random());
         if self.began.elapsed() + pause >= self.limit {
             return Err(self.timed_out(error));
@@ -188,7 +192,12 @@ impl<'a> RetryLoop<'a> {
             }
             other => other,
         };
-        Error::TimedOut { what: self.what.to_owned(), after: options.timeout, source: Box::new(source) }
+        Error::TimedOut {
+            what: self.what.to_owned(),
+            after: options.timeout,
+            source: Box::new(source),
+            is_unsent: self.is_unsent,
+        }
     }
 }
 

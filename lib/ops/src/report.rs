@@ -91,6 +91,7 @@ impl Failure {
             (Some(code), _) => code.name(),
             // The client detected this before the broker could report it.
             (None, kr_client::Error::Unsupported { .. }) => ErrorCode::UNSUPPORTED_VERSION.name(),
+            (None, kr_client::Error::TimedOut { is_unsent: true, .. }) => ErrorClass::Unreachable.name(),
             (None, _) => error.class().name(),
         };
         Self {

@@ -341,7 +341,7 @@ impl Consumer {
                 true
             }
             FailureOutcome::Over(after) => {
-                let error = Error::TimedOut { what, after, source: Box::new(error) };
+                let error = Error::TimedOut { what, after, source: Box::new(error), is_unsent: false };
                 self.events.push_back(ReadEvent::Lost { topic_partition, error });
                 false
             }

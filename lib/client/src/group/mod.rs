@@ -335,7 +335,12 @@ impl GroupConsumer {
             return Ok(());
         }
         let what = format!("join group \"{}\"", self.options.group);
-        Err(Error::TimedOut { what: what.clone(), after, source: Box::new(Error::broker(what, code, None)) })
+        Err(Error::TimedOut {
+            what: what.clone(),
+            after,
+            source: Box::new(Error::broker(what, code, None)),
+            is_unsent: false,
+        })
     }
 
     async fn ask_to_join(&mut self) -> Result<JoinGroupResponse, Error> {

@@ -354,7 +354,7 @@ impl ShareConsumer {
         let what = format!("get partitions of share group \"{}\"", self.options.group);
         let reason = "its coordinator assigned none".to_owned();
         let source = Box::new(Error::Records { what: what.clone(), reason });
-        Error::TimedOut { what, after: self.client.options().timeout, source }
+        Error::TimedOut { what, after: self.client.options().timeout, source, is_unsent: false }
     }
 
     /// Converts an assignment, which identifies topics by id.

@@ -257,8 +257,14 @@ pub(in super::super) fn repeat(error: &Error, what: &str) -> Error {
         Error::Broker { what, code, message } => {
             Error::Broker { what: what.clone(), code: *code, message: message.clone() }
         }
-        Error::TimedOut { what, after, source } => {
-            Error::TimedOut { what: what.clone(), after: *after, source: Box::new(repeat(source, what)) }
+        Error::TimedOut { what, after, source, .. } => {
+            // The attempts for the other item may have got further.
+            Error::TimedOut {
+                what: what.clone(),
+                after: *after,
+                source: Box::new(repeat(source, what)),
+                is_unsent: false,
+            }
         }
         Error::NoAnswer { address, api, after } => {
             Error::NoAnswer { address: address.clone(), api, after: *after }

@@ -50,7 +50,12 @@ impl Sender {
                 } else {
                     Error::broker(what, ErrorCode::LEADER_NOT_AVAILABLE, None)
                 };
-                Error::TimedOut { what: format!("write to {key}"), after: limit, source: Box::new(cause) }
+                Error::TimedOut {
+                    what: format!("write to {key}"),
+                    after: limit,
+                    source: Box::new(cause),
+                    is_unsent: false,
+                }
             };
             let not_sent = Arc::new(Error::NotSent(Box::new(timed_out())));
 
@@ -79,8 +84,12 @@ impl Sender {
             for pending in topic.unassigned.drain(..count) {
                 let what = format!("find the leaders of topic \"{name}\"");
                 let source = Box::new(Error::broker(what.clone(), ErrorCode::REQUEST_TIMED_OUT, None));
-                let error =
-                    Arc::new(Error::NotSent(Box::new(Error::TimedOut { what, after: limit, source })));
+                let error = Arc::new(Error::NotSent(Box::new(Error::TimedOut {
+                    what,
+                    after: limit,
+                    source,
+                    is_unsent: false,
+                })));
                 pending.ticket.send(Err(Arc::clone(&error)));
                 last_error = Some(error);
             }
