@@ -273,6 +273,25 @@ impl Config {
     /// context are reported only when the command needs a cluster, because many commands work without one.
     pub fn load(global: &GlobalArgs, environment: &Environment) -> Result<Self, CliError> {
         let file = store::path(global.config.as_deref(), environment);
+        let Some(error) = file.as_deref().and_then(|file| inaccessible_home(global, environment, file))
+        else {
+            return Self::from_sources(global, environment, file);
+        };
+
+        // The current context is unknown, so no default may take its place.
+        let mut config = Self::from_sources(global, environment, None)?;
+        if !config.names_cluster() && global.bootstrap_controllers.is_empty() {
+            return Err(error.hint("select the cluster with -b, or set HOME to a directory of this user"));
+        }
+        config.warnings.push(format!("{}; its contexts are not used", with_causes(&error)));
+        Ok(Self { file, ..config })
+    }
+
+    fn from_sources(
+        global: &GlobalArgs,
+        environment: &Environment,
+        file: Option<PathBuf>,
+    ) -> Result<Self, CliError> {
         let (store, mut warnings) = stores(global, environment, file.as_deref())?;
         let named = named_context(global, environment, &store);
         let layers = Layers { global, environment, store: &store, file: file.as_deref() };
@@ -389,6 +408,17 @@ impl Config {
             self.properties.extract_if(.., |property| is_wanted(&property.key, &property.value.source));
         taken.map(|property| (property.key, property.value)).collect()
     }
+}
+
+/// Returns the error for a configuration file whose directory cannot be entered, as in the home of another user. Returns
+/// `None` if the user has asked for the file or for a context, whose safety rules must not be skipped.
+fn inaccessible_home(global: &GlobalArgs, environment: &Environment, file: &Path) -> Option<CliError> {
+    let names_file = global.config.is_some() || environment.var("KR_CONFIG").is_some();
+    let names_context = global.context.is_some() || environment.var("KR_CONTEXT").is_some();
+    if names_file || names_context || file.try_exists().is_ok() {
+        return None;
+    }
+    Store::read(file, false).err()
 }
 
 /// Reads the configuration files: the specified one, or those of the project, the user and the machine.
