@@ -8,6 +8,7 @@ use kr_ops::config::key_change::{KeyChange, TargetName};
 use kr_ops::report::{Failure, Report};
 use kr_ops::send::Target;
 
+use super::pairs::{advise_separate_pairs, has_further_pair};
 use crate::args::ChangeArgs;
 use crate::change;
 use crate::context::Context;
@@ -49,6 +50,9 @@ async fn change_configs(
     edit::require_support(&client).await?;
     let mut report = Report { items: Vec::new(), failures, applied: Some(!change.dry_run) };
     edit::add_expected_effects(&client, edits, name, &mut report, context).await?;
+    let has_joined_pairs =
+        report.items.iter().filter_map(|row| row.own_after.as_deref()).any(has_further_pair);
+
     let changing = report.items.iter().filter(|change| !change.is_idle()).cloned().collect();
     let reviewed = change::review(context, Change::SetConfigs(changing, name).into()).await?;
     let sent = change::send(context, &reviewed, change, &mut report, |report, sent| {
@@ -57,6 +61,10 @@ async fn change_configs(
     .await?;
     if !change.dry_run && sent.steps > 0 {
         edit::read_back(&client, &mut report, context).await;
+    }
+
+    if has_joined_pairs {
+        advise_separate_pairs(&mut report.failures);
     }
     Ok(report)
 }

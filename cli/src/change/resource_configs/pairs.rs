@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
+use kr_client::ErrorCode;
 use kr_client::admin::{ConfigEdit, ConfigOp};
 use kr_ops::manifest::config_value::in_kafkas_unit;
+use kr_ops::report::Failure;
 
 use crate::config::property_file;
 use crate::context::Context;
@@ -50,6 +52,19 @@ pub fn refuse_conflicts<T: PartialEq>(pairs: &[(String, T)]) -> Result<(), CliEr
         Some((key, _)) => Err(CliError::usage(format!("{key} is given twice with different values"))
             .hint("give each key once; separate the items of a list with commas")),
         None => Ok(()),
+    }
+}
+
+/// Returns true for a value such as `1,b=2`. Some valid values look the same, so only the cluster may reject it.
+pub fn has_further_pair(value: &str) -> bool {
+    value.split_once(',').is_some_and(|(_, rest)| rest.contains('='))
+}
+
+/// Adds a hint for [`has_further_pair`] to the failures about invalid configs.
+pub fn advise_separate_pairs(failures: &mut [Failure]) {
+    let invalid = [ErrorCode::INVALID_CONFIG, ErrorCode::INVALID_REQUEST].map(|code| Some(code.0));
+    for failure in failures.iter_mut().filter(|failure| invalid.contains(&failure.code)) {
+        failure.hint = Some("separate configs with spaces, not with commas: KEY=VALUE KEY=VALUE".to_owned());
     }
 }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_client::ErrorCode;
 use kr_client::admin::GroupType;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::{self, RequestedPositions};
@@ -36,6 +37,9 @@ pub struct CreateArgs {
     /// Type of the group that will use the offsets
     #[arg(long = "type", value_name = "TYPE", value_enum, default_value_t, ignore_case = true)]
     group_type: NewGroupType,
+    /// Succeed if the group already exists, and leave its offsets unchanged
+    #[arg(long)]
+    if_not_exists: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -60,6 +64,14 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 
     let names = [args.name.clone()];
     let (mut found, mut failures) = changeable::find_changeable_groups(&client, &names, "create", None).await;
+    let is_idle = found.values().any(|group| group.state.is_some());
+    let is_active = failures.iter().any(|failure| failure.code == Some(ErrorCode::NON_EMPTY_GROUP.0));
+    if args.if_not_exists && (is_idle || is_active) {
+        context.note(&format!("group \"{}\" already exists", args.name));
+        return context
+            .show(&Report::<CreateRow> { applied: Some(!args.change.dry_run), ..Report::default() });
+    }
+
     let mut wanted = BTreeMap::new();
     match found.remove(&args.name) {
         // A group without a state does not exist yet.
@@ -90,5 +102,6 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 
 fn exists(name: &str) -> Failure {
     let message = format!("cannot create group \"{name}\": it already exists");
-    Failure::new("GROUP_EXISTS", name, message).hint("set its offsets with `kr group reset`")
+    Failure::new("GROUP_EXISTS", name, message)
+        .hint("set its offsets with `kr group reset`, or accept this with --if-not-exists")
 }
