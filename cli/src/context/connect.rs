@@ -77,7 +77,7 @@ impl Context {
         if self.config.bootstrap.source == ValueSource::Default {
             return None;
         }
-        timeout(BROKER_WAIT, Box::pin(self.client())).await.ok()?.ok()
+        timeout(BROKER_WAIT, Box::pin(self.client_without_waiting())).await.ok()?.ok()
     }
 
     /// Returns the id of the workers' Kafka cluster if it is known not to be the selected one.

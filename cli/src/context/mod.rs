@@ -6,6 +6,7 @@ mod connect;
 mod connection_hints;
 pub mod dev_clusters;
 mod events;
+mod late_broker;
 mod messages;
 pub(crate) mod needs;
 pub(crate) mod open_change;
@@ -159,20 +160,6 @@ impl Context {
         }
     }
 
-    /// Returns the client for the selected cluster. It connects on the first call. Cheap to clone.
-    pub async fn client(&mut self) -> Result<Client, CliError> {
-        if let Some(client) = &self.client {
-            return Ok(client.clone());
-        }
-        let mut options = Options { tap: Some(self.quota_warning.clone()), ..self.client_options()? };
-        if !options.controllers {
-            options.needs = self.needs;
-        }
-        let client = Client::connect(options).await.map_err(|error| self.unreachable(error))?;
-        self.client = Some(client.clone());
-        Ok(client)
-    }
-
     /// Returns the client for a command that reads the state before it changes it. It reads from a broker that has
     /// applied all earlier changes. If there is none, the command warns of this gap ([`Client::outdated`]).
     pub async fn client_to_change(&mut self) -> Result<Client, CliError> {
@@ -189,7 +176,8 @@ impl Context {
         let config = Config::load(&global, &self.environment)?;
         let mut options = self.options_of(&config)?;
         options.guard = Arc::new(Guard::strict(true));
-        let client = Client::connect(options).await.map_err(|error| {
+        let connected = Box::pin(self.connect_within(options, global.timeout.unwrap_or_default())).await;
+        let client = connected.map_err(|error| {
             let mut error = CliError::from(error);
             let target = Target::of(&global, &config, &self.environment);
             error.hints.iter_mut().for_each(|hint| *hint = target.in_text(hint));

@@ -113,7 +113,7 @@ impl Call {
     pub(super) async fn wait_for_broker(&mut self, timeout: Duration) -> Result<(), CliError> {
         let began = Instant::now();
         loop {
-            match self.context.client().await {
+            match self.context.client_without_waiting().await {
                 Err(error) if error.kind == Kind::Unreachable && began.elapsed() < timeout => pause().await?,
                 outcome => return outcome.map(drop),
             }

@@ -12,6 +12,7 @@ fn unreachable_cluster_exits_with_4_and_shows_the_source_of_its_address() {
     insta::assert_snapshot!(ran.stderr.replace(&address, "ADDRESS").replace(&connection_refused(), "REFUSED"), @"
     error: cannot reach a broker at ADDRESS: cannot connect to ADDRESS: REFUSED
     hint: the address was set by --bootstrap-server
+    hint: if the broker is still starting, add --timeout 2m, or first run `kr wait --for brokers=1 -b ADDRESS`
     ");
 }
 
@@ -102,6 +103,7 @@ fn stopped_dev_cluster_has_a_hint_how_to_start_it() {
     error: cannot reach a broker at ADDRESS: cannot connect to ADDRESS: REFUSED
     hint: the address was set by context "two" in HOME/.config/kr/config.toml
     hint: if the cluster is stopped, start it with `kr dev up --name two`
+    hint: if the broker is still starting, add --timeout 2m, or first run `kr wait --for brokers=1`
     "#);
 }
 

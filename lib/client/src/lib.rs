@@ -39,6 +39,7 @@ mod head_start;
 pub mod journal;
 pub mod login_history;
 mod metadata_request;
+mod mutex;
 pub mod options;
 mod pool;
 pub mod private_file;
@@ -129,6 +130,27 @@ impl Client {
         client.inner.pool.adopt(connection, ConnectionUse::Control);
         client.start_after_bootstrap(address);
         Ok(client)
+    }
+
+    /// Tries to connect again and again after a temporary failure, until the cluster lists a node. Fails with the last
+    /// error after `limit`, and at once with a permanent one.
+    pub async fn reconnect(options: Options, mut failure: Error, limit: Duration) -> Result<Self, Error> {
+        let attempts = async {
+            let mut attempt = 0;
+            loop {
+                tokio::time::sleep(retry::pause(&options, attempt, rand::random())).await;
+                attempt = attempt.saturating_add(1);
+
+                match Self::connect(options.clone()).await {
+                    // A broker that starts can answer before it is unfenced.
+                    Ok(client) if client.view().brokers().next().is_none() => {}
+                    Err(error) if error.is_temporary() => failure = error,
+                    outcome => return outcome,
+                }
+            }
+        };
+        let outcome = tokio::time::timeout(limit, attempts).await;
+        outcome.unwrap_or(Err(failure))
     }
 
     /// Creates a client without connecting to a cluster. Can be used only with [`Route::At`], which needs no metadata,

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use kr_client::admin::{Listing, Positions, TotalLag};
 use kr_client::{Client, ErrorCode, Route};
 use kr_connect::{Connect, State, Summary};
+use kr_text::count::counted;
 use kr_wire::ids::NodeId;
 
 use crate::cluster::unconfirmed;
@@ -30,6 +31,8 @@ pub enum Condition {
     Quorum,
     /// A broker is active, or is not.
     Broker { id: i32, in_service: bool },
+    /// At least this many brokers are active.
+    Brokers(usize),
     /// A feature has at least this level.
     Feature { name: String, level: i16 },
 }
@@ -86,6 +89,7 @@ impl fmt::Display for Condition {
             Self::Quorum => f.write_str("quorum"),
             Self::Broker { id, in_service: true } => write!(f, "broker={id}:unfenced"),
             Self::Broker { id, in_service: false } => write!(f, "broker={id}:fenced"),
+            Self::Brokers(count) => write!(f, "brokers={count}"),
             Self::Feature { name, level } => write!(f, "feature={name}>={level}"),
         }
     }
@@ -136,6 +140,10 @@ impl FromStr for Condition {
                     _ => return Err(wrong()),
                 };
                 Ok(Self::Broker { id: id.parse().map_err(|_| wrong())?, in_service })
+            }
+            ("brokers" | "brokers>", count) => {
+                let count = count.and_then(|count| count.parse().ok()).filter(|count| *count > 0);
+                count.map(Self::Brokers).ok_or_else(|| wrong("brokers=N, with a number above 0"))
             }
             ("feature", Some(rest)) => {
                 let parsed =
@@ -214,6 +222,11 @@ impl Condition {
                     Some(_) => "it is fenced",
                 };
                 Ok((is_in_service == *in_service, seen.to_owned()))
+            }
+            Self::Brokers(wanted) => {
+                let brokers = client.describe_cluster().await?.brokers;
+                let count = brokers.iter().filter(|broker| broker.is_fenced != Some(true)).count();
+                Ok((count >= *wanted, format!("the cluster has {}", counted(count, "active broker"))))
             }
             Self::Feature { name, level } => {
                 let features = client.node_versions_now(Route::Any).await?.features;

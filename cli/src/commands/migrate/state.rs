@@ -225,7 +225,7 @@ impl<'a> StateReader<'a> {
         cluster: Option<&str>,
         depth: Depth,
     ) -> Result<(), CliError> {
-        let responses = match context.client().await {
+        let responses = match context.client_without_waiting().await {
             Ok(client) => brokers(&client, depth, context).await.map_err(CliError::from),
             Err(error) => Err(error),
         };

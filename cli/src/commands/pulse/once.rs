@@ -39,6 +39,11 @@ const SEARCH_WAIT: Duration = Duration::from_secs(16);
 /// The poller collects the basic state. Meanwhile a second client finds a broker that is up to date, and then reads
 /// the rest.
 pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Result<ClusterState, CliError> {
+    if context.global.timeout.is_some() {
+        // The poller would give up before a late broker has started.
+        context.client().await?;
+    }
+
     options.client.needs.brokers = true;
     let connect = options.connect.take();
     let time_limit = options.client.timeout;

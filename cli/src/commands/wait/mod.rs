@@ -22,6 +22,7 @@ const HELP: &str = "Conditions:
   lag=G<N              the lag of the group is less than N records
   reassign=done        no reassignment is running
   quorum               the metadata quorum has a leader, and all voters follow it
+  brokers=N            the cluster answers, and at least N brokers are not fenced
   broker=ID:unfenced   the broker is registered and not fenced
   broker=ID:fenced     the broker is fenced
   feature=NAME>=LEVEL  the finalized level of the feature is at least LEVEL
@@ -31,6 +32,7 @@ const HELP: &str = "Conditions:
 isr-full without a topic and lag= fail with exit code 5 if topics may be hidden from this user.
 
 Examples:
+  kr wait --for brokers=3 --timeout 5m
   kr wait --for isr-full --timeout 2m
   kr wait --for topic=orders --for 'lag=billing<100'";
 
@@ -134,7 +136,7 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
 /// Connects, or returns `None` while the cluster is unreachable. Waiting does not cure other errors, such as an invalid
 /// configuration.
 async fn connect_if_reachable(context: &mut Context) -> Result<Option<Client>, CliError> {
-    match context.client().await {
+    match context.client_without_waiting().await {
         Ok(client) => Ok(Some(client)),
         Err(error) if error.kind == Kind::Unreachable => Ok(None),
         Err(error) => Err(error),

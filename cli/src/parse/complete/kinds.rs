@@ -116,7 +116,7 @@ const RESOURCES: &[Kind] = &[
 ];
 
 const CONDITIONS: &[Kind] = &[
-    Words(&["isr-full", "quorum", "reassign=done"]),
+    Words(&["brokers=", "isr-full", "quorum", "reassign=done"]),
     After("broker=", &BROKERS),
     After("connector=", &CONNECTORS),
     After("feature=", &Kind::Features),
