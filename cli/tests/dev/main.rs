@@ -24,6 +24,7 @@ mod positions;
 mod procedures;
 mod produce;
 mod random_plans;
+mod recipes;
 mod recovery;
 mod regex;
 mod rehearse;

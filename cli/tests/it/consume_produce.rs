@@ -487,7 +487,7 @@ fn lines_without_a_key_are_distributed_over_partitions() {
 }
 
 /// Output whose reader has closed the pipe.
-struct Closed;
+pub(super) struct Closed;
 
 impl Write for Closed {
     fn write(&mut self, _: &[u8]) -> std::io::Result<usize> {

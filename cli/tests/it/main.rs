@@ -40,6 +40,7 @@ mod released;
 mod schema_commands;
 mod schemas;
 mod screen;
+mod scripts;
 mod share;
 mod streams_groups;
 mod terminal;
