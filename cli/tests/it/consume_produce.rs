@@ -188,7 +188,8 @@ fn group_does_not_commit_records_that_could_not_be_written() {
         let args = [&["consume", "t", "-g", "g", "--commit"], more].concat();
         let status = process::command(&cluster, &args).stdout(full_disk).status().unwrap();
         assert_eq!(status.code(), Some(1), "{more:?}");
-        assert!(cluster.state().groups["g"].committed.is_empty(), "{more:?}");
+        // The group stays at its start, so that the next run gets the records even with `-o end`.
+        assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], 0, "{more:?}");
     }
 }
 
