@@ -229,7 +229,9 @@ fn repeatable(property: &str) -> Option<String> {
     if matches!(SecretReference::parse(value), Some(SecretReference::Command(_))) {
         return Some(format!("{key}=prompt:"));
     }
-    properties::find(key).filter(|known| known.role().is_none()).map(|_| property.to_owned())
+    properties::find(key)
+        .filter(|known| known.has_effect() && known.role().is_none())
+        .map(|_| property.to_owned())
 }
 
 /// Returns `--name`, unless no other cluster than the default one can be selected.

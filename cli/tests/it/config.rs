@@ -112,13 +112,13 @@ fn unsupported_properties_cause_a_warning() {
     let cluster = FakeCluster::start(1);
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("client.properties");
-    std::fs::write(&file, "client.id=tester\nkey.serializer=x\n").unwrap();
+    std::fs::write(&file, "client.id=tester\nkey.serializer=x\nvalue.deserializer=x\ncolour=x\n").unwrap();
     let ran = kr_on(&cluster, &["topic", "list", "--command-config", &file.display().to_string()]);
     insta::assert_snapshot!(ran.page().replace(&file.display().to_string(), "FILE"), @r#"
     [exit 0]
     no topics
     [stderr]
-    warning: unknown client property "key.serializer", set by FILE
+    warning: unknown client property "colour", set by FILE
     "#);
     let quiet = kr_on(&cluster, &["-q", "topic", "list", "--command-config", &file.display().to_string()]);
     assert_eq!(quiet.stderr, "");

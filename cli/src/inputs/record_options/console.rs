@@ -45,10 +45,10 @@ impl ConsoleProperties {
     /// Moves the properties of a producer or a consumer out of the configuration.
     pub fn take_from(context: &mut Context, role: Role) -> Self {
         let taken = context.config.take_properties(|key, source| match find(key) {
-            Some(known) => {
+            Some(known) if known.has_effect() => {
                 known.role() == Some(role) && (is_typed(source) || known.scope() != Scope::CommandLine)
             }
-            None => is_typed(source) && OF_RECORDS.iter().any(|start| key.starts_with(start)),
+            _ => is_typed(source) && OF_RECORDS.iter().any(|start| key.starts_with(start)),
         });
 
         let mut properties =

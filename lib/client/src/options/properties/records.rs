@@ -4,7 +4,7 @@
 
 use self::Role::{Consumer, Producer};
 use self::Scope::{Anywhere, CommandLine, LimitedInFiles};
-use super::{Property, Setter};
+use super::{Property, Setter, nothing};
 
 /// Kind of client that a property configures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ const fn row(
     scope: Scope,
     doc: &'static str,
 ) -> Property {
-    Property { aliases, set: Setter::Records(role, scope), ..super::nothing(name, doc) }
+    Property { aliases, set: Setter::Records(role, scope), ..nothing(name, doc) }
 }
 
 #[rustfmt::skip]
@@ -80,4 +80,9 @@ pub(super) const TABLE: &[Property] = &[
     row("enable.auto.commit", &[], Consumer, CommandLine, "true commits the offsets of the group"),
     row("auto.offset.reset", &[], Consumer, CommandLine, "earliest or latest"),
     row("isolation.level", &[], Consumer, CommandLine, "read_committed or read_uncommitted"),
+
+    nothing("key.serializer", "no effect in a client file"),
+    nothing("value.serializer", "no effect in a client file"),
+    nothing("key.deserializer", "no effect in a client file"),
+    nothing("value.deserializer", "no effect in a client file"),
 ];
