@@ -201,7 +201,7 @@ impl Store {
                 let message = format!("cannot read the configuration {}", file.display());
                 let wrong = CliError::new(Kind::Config, message).caused_by(error);
                 let is_pair = must_exist && file.to_string_lossy().contains('=');
-                let hint = "--config selects the configuration file; to set a topic config, use -C KEY=VALUE";
+                let hint = "--config selects the configuration file of kr, not a config of a topic";
                 return Err(if is_pair { wrong.hint(hint) } else { wrong });
             }
         };

@@ -90,6 +90,10 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
     for cluster_dir in cluster_dirs {
         downed.push(down(&cluster_dir, args.delete, context).await?);
     }
+    // In Docker Compose, `down -v` deletes the data.
+    if context.global.verbose > 0 && downed.iter().any(|cluster| !cluster.deleted) {
+        context.note("the data is kept, because -v means --verbose; to delete it, add --delete");
+    }
     context.show(&Report::of(downed))
 }
 
