@@ -41,6 +41,7 @@ use commands::{Cli, Command};
 use config::Config;
 use context::program::{NestedRun, Program};
 use context::{Context, needs, rights, suggest};
+use kafka_scripts::Invocation;
 use output::{ViewOptions, schemas, watch_option};
 use parse::guess::Guess;
 use parse::piped_names::{self, ExpandedLine};
@@ -59,12 +60,16 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     let args: Vec<OsString> = args.into_iter().collect();
 
     // Kafka's scripts, shell completion and `--output-schema` are handled before the line is parsed.
-    if let Some(script) = args.first().and_then(|program| kafka_scripts::Script::named(program)) {
-        return script.run(&args[1..], PROGRAM, environment, io);
+    if let Some(script) = Invocation::from_link(&args) {
+        return script.run(PROGRAM, environment, io);
     }
     let args = help::as_option(args);
     if let Some(exit) = complete::respond(&args, &environment, &mut io) {
         return exit;
+    }
+    if let Some(script) = Invocation::from_command(&args) {
+        let _subscriber = tracing::subscriber::set_default(listener(script.global.verbose));
+        return script.run(PROGRAM, environment, io);
     }
     if let Some(outcome) = output_schema::print_schema_if_requested(&args, &mut io) {
         return outcome.unwrap_or_else(|error| error::report(error, &mut io));

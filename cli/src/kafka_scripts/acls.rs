@@ -1,4 +1,4 @@
-//! `kafka-acls`: adds, lists and removes ACLs. Like Kafka's script, it lets a user lock themselves out.
+//! `kafka-acls`: adds, lists and removes ACLs.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= authorizer-properties= add list remove force topic= group= \
     cluster? transactional-id= delegation-token= user-principal= resource-pattern-type= principal= allow-principal= \
-    deny-principal= allow-host= deny-host= operation= producer consumer idempotent";
+    deny-principal= allow-host= deny-host= operation= producer consumer idempotent yes y unsafe dry-run";
 
 #[derive(Deserialize)]
 struct ListedAcl {
@@ -57,10 +57,10 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         return list(call, &words(&line)).await;
     }
 
-    // Kafka's script has no lockout check, and asks only before a removal.
-    line.push("--unsafe".to_owned());
-    if options.flag("force") || action == "add" {
-        line.push("--yes".to_owned());
+    line.extend(call.consent.is_unsafe.then(|| "--unsafe".to_owned()));
+    // Kafka's script asks before a removal too.
+    if action == "remove" {
+        call.consent.is_confirmed = call.consent.is_explicit;
     }
     let mut entries = entries(options);
     if entries.is_empty() && action == "add" {
@@ -71,9 +71,10 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         entries.push(Vec::new());
     }
 
+    call.require_one_command(entries.len(), "use --deny-principal and --allow-principal in separate calls")?;
     call.connect().await?;
     for entry in entries {
-        let acls: Vec<ListedAcl> = call.items(&[words(&line), words(&entry)].concat()).await?;
+        let acls: Vec<ListedAcl> = call.changed_items(&[words(&line), words(&entry)].concat()).await?;
         if action == "add" {
             print_added(call, &acls)?;
         }
@@ -182,7 +183,7 @@ fn print_by_resource(
     acls.iter().for_each(|acl| entries.entry(acl.resource()).or_default().push(acl.entry()));
     for (resource, entries) in entries {
         call.print_escaped(&format!("{verb} ACLs for resource `{resource}`:{padding}"))?;
-        call.context.io.print(padding)?;
+        call.context.io.print_result(padding)?;
         entries.iter().try_for_each(|entry| call.print_escaped(&format!("\t{entry}")))?;
         call.print("")?;
     }

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use kr_ops::error::Kind;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
+use super::consent::Consent;
 use super::options::ScriptOptions;
-use crate::args::GlobalArgs;
-use crate::config::{Config, split};
+use crate::config::{Config, ValueSource, split};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::output::Format;
@@ -55,14 +55,24 @@ struct DocumentError {
 pub(super) struct Call {
     pub(super) options: ScriptOptions,
     pub(super) context: Context,
+    pub(super) consent: Consent,
+    /// True if the program has the name of the script, and false for `kr kafka-...`.
+    pub(super) is_link: bool,
 }
 
 impl Call {
     /// Takes the options for the connection, which must be the last ones, and waits for a broker like Kafka's tools.
     pub(super) async fn connect(&mut self) -> Result<(), CliError> {
         self.select_cluster()?;
-        let timeout = self.property("default.api.timeout.ms").and_then(|millis| millis.parse().ok());
-        self.wait_for_broker(timeout.map_or(API_TIMEOUT, Duration::from_millis)).await
+        self.wait_for_broker(self.connect_timeout()).await
+    }
+
+    /// Returns the time to wait for a broker. A line without an address is not Kafka's, and fails at once as in `kr`.
+    pub(super) fn connect_timeout(&self) -> Duration {
+        let has_address = matches!(self.context.config.bootstrap.source, ValueSource::Flag(_));
+        let default = if self.is_link || has_address { API_TIMEOUT } else { Duration::ZERO };
+        let configured = self.property("default.api.timeout.ms").and_then(|millis| millis.parse().ok());
+        self.context.global.timeout.or(configured.map(Duration::from_millis)).unwrap_or(default)
     }
 
     /// Takes the options for the connection, and loads the configuration that they select.
@@ -76,26 +86,32 @@ impl Call {
         let addresses = |list: Option<String>| -> Vec<String> {
             split(&list.unwrap_or_default()).into_iter().map(with_host).collect()
         };
-        let global = GlobalArgs {
-            bootstrap: addresses(options.value("bootstrap-server broker-list b")?),
-            bootstrap_controllers: addresses(options.value("bootstrap-controller")?),
-            command_config: options
-                .value("command-config c producer.config consumer.config")?
-                .map(Into::into),
-            properties: options.values(CLIENT_PROPERTY),
-            ..GlobalArgs::default()
-        };
+        let brokers = options.value("bootstrap-server broker-list b")?;
+        let controllers = options.value("bootstrap-controller")?;
+        let names_cluster = brokers.is_some() || controllers.is_some();
+        let file = options.value("command-config c producer.config consumer.config")?;
+
+        let mut global = self.context.global.clone();
+        if names_cluster {
+            global.bootstrap = addresses(brokers);
+            global.bootstrap_controllers = addresses(controllers);
+        }
+        global.command_config = file.map(Into::into).or(global.command_config);
+        global.properties.extend(options.values(CLIENT_PROPERTY));
         let has_address = !global.bootstrap.is_empty() || !global.bootstrap_controllers.is_empty();
         let has_zookeeper = options.flag("zookeeper z");
         options.finish()?;
 
         let config = Config::load(&global, &self.context.environment)?;
         // In the container of the broker, ZooKeeper stands for the cluster of that container.
-        let means_own_cluster =
-            has_zookeeper && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev);
-        if !has_address && !means_own_cluster {
+        let means_own_cluster = self.is_link
+            && has_zookeeper
+            && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev);
+        // An empty address, or that of ZooKeeper, must not lead to the current context.
+        let means_context = !self.is_link && !names_cluster && !has_zookeeper;
+        if !has_address && !means_own_cluster && !means_context {
             let error = options.missing("the address of a broker");
-            return Err(error.hint("use --bootstrap-server HOST:PORT; the cluster has no ZooKeeper"));
+            return Err(error.hint("use --bootstrap-server HOST:PORT; ZooKeeper is not supported"));
         }
 
         self.context.global = global;
@@ -144,7 +160,36 @@ impl Call {
 
     /// Runs a command of `kr` that changes something, and prints only its warnings and errors.
     pub(super) async fn change(&mut self, words: &[&str]) -> Result<(), ScriptError> {
-        self.document(words).await.map(drop)
+        self.changed_items::<IgnoredAny>(words).await.map(drop)
+    }
+
+    /// Like [`Self::change`], and returns the items. A dry run prints them as `kr` does, and returns none.
+    pub(super) async fn changed_items<T: DeserializeOwned>(
+        &mut self,
+        words: &[&str],
+    ) -> Result<Vec<T>, ScriptError> {
+        let line = self.consent.added_to(words);
+        if self.consent.is_dry_run {
+            self.run(&line).await?;
+            return Ok(Vec::new());
+        }
+        self.items(&line).await
+    }
+
+    /// Refuses a line after `kr` that takes several commands. Each would be reviewed alone, so that a refusal could leave
+    /// half of the change.
+    pub(super) fn require_one_command(&self, commands: usize, advice: &str) -> Result<(), CliError> {
+        if commands > 1 && !self.is_link {
+            return Err(
+                CliError::usage("cannot make these changes in one step, so nothing was changed").hint(advice)
+            );
+        }
+        Ok(())
+    }
+
+    /// Prints the message of a change that was made, unless this is a dry run.
+    pub(super) fn print_success(&mut self, line: &str) -> Result<(), ScriptError> {
+        if self.consent.is_dry_run { Ok(()) } else { self.print_escaped(line) }
     }
 
     async fn document(&mut self, words: &[&str]) -> Result<Document, ScriptError> {

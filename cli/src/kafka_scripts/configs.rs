@@ -11,7 +11,8 @@ use super::users::{self, ConfigEdits, EntityName};
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= alter describe all add-config= delete-config= \
-    entity-type= entity-name= entity-default topic= broker= group= user= client= broker-defaults user-defaults client-defaults";
+    entity-type= entity-name= entity-default topic= broker= group= user= client= broker-defaults user-defaults client-defaults \
+    yes y unsafe dry-run";
 
 const KINDS: [&str; 5] = ["topic", "broker", "group", "user", "client"];
 
@@ -52,7 +53,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         call.connect().await?;
         edits.apply(call, "config", &["--", &entity]).await?;
     }
-    call.print(&format!("Completed updating {description}."))
+    call.print_success(&format!("Completed updating {description}."))
 }
 
 fn entity(options: &mut ScriptOptions) -> Result<(&'static str, EntityName), CliError> {
@@ -65,6 +66,10 @@ fn entity(options: &mut ScriptOptions) -> Result<(&'static str, EntityName), Cli
     }
     let kind = match &words(&options.values("entity-type"))[..] {
         [] => Err(options.missing("--entity-type")),
+        ["broker-loggers"] => {
+            Err(options.unsupported("broker-loggers").hint("for loggers, use `kr broker logger`"))
+        }
+        ["ips"] => Err(options.unsupported("ips").hint("for quotas, use `kr quota`")),
         [typed] => KINDS
             .into_iter()
             .find(|kind| typed.strip_suffix('s') == Some(kind))

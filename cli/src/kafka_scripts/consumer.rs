@@ -16,9 +16,9 @@ use kr_wire::ids::{Offset, PartitionId};
 use tokio::time::Instant;
 
 use super::call::{CLIENT_PROPERTY, Call, ScriptError};
-use super::groups::DescribedGroup;
 use super::options::{OptionProperties, ScriptOptions};
 use super::topics::{create_if_missing, matching};
+use crate::config::ValueSource;
 use crate::error::CliError;
 use crate::process::signals;
 
@@ -120,9 +120,16 @@ async fn connect_and_read_properties(call: &mut Call) -> Result<ConsumerProperti
     let from_command_line =
         from_options.map(|(key, value)| (key, value.or(options.property(CLIENT_PROPERTY, key))));
 
-    call.connect().await?;
-    let [group, isolation, offset_reset, auto_commit] =
-        from_command_line.map(|(key, value)| value.or(call.property(key).map(str::to_owned)));
+    call.select_cluster()?;
+    let [group, isolation, offset_reset, auto_commit] = from_command_line.map(|(key, value)| {
+        // A context must not make the consumer join the group of an application.
+        let mut configured = call
+            .context
+            .config
+            .take_properties(|name, source| name == key && !matches!(source, ValueSource::Context { .. }));
+        value.or(configured.pop().map(|(_, sourced)| sourced.value.trim().to_owned()))
+    });
+    call.wait_for_broker(call.connect_timeout()).await?;
 
     let isolation = match isolation.as_deref() {
         None | Some("read_uncommitted") => IsolationLevel::ReadUncommitted,
@@ -244,11 +251,11 @@ impl Reading {
     ) -> Result<(), ScriptError> {
         let operations =
             [Operation::GROUP_JOIN, Operation::GROUP_MEMBER_REMOVE, Operation::GROUP_OFFSETS_SET];
-        let mut member = GroupConsumer::new(&call.context.client_for(&operations).await?, options.clone());
+        let mut member = GroupConsumer::new(&call.context.client_for(&operations).await?, options);
         let outcome = until_interrupted(async {
             while let Some(event) = self.next(member.next()).await? {
                 match event {
-                    GroupEvent::Assigned(partitions) => self.begin(call, &options, &partitions).await?,
+                    GroupEvent::Assigned(_) => self.positions.clear(),
                     GroupEvent::Read(event) => self.print(call, event)?,
                     GroupEvent::Delayed(error) => call.context.warn(&format!("warning: {error}; retrying")),
                     GroupEvent::Revoking | GroupEvent::Idle => {}
@@ -272,29 +279,6 @@ impl Reading {
             return outcome;
         }
         Ok(leaving.await.map_err(CliError::from)?)
-    }
-
-    /// Notes the start of partitions without a committed offset, so that the next call continues there even if this one
-    /// gets no record.
-    async fn begin(
-        &mut self,
-        call: &mut Call,
-        options: &GroupOptions,
-        assigned: &[TopicPartition],
-    ) -> Result<(), ScriptError> {
-        self.positions.clear();
-        let groups: Vec<DescribedGroup> = call.items(&["group", "describe", "--", &options.group]).await?;
-        for row in groups.iter().flat_map(|group| &group.offsets).filter(|row| row.committed.is_none()) {
-            let partition = TopicPartition::new(Arc::<str>::from(&*row.topic), PartitionId(row.partition));
-            let start =
-                if options.start == StartAt::Earliest { row.start } else { row.stable_end.or(row.end) };
-            if let Some(start) = start
-                && assigned.contains(&partition)
-            {
-                self.positions.insert(partition, Offset(start));
-            }
-        }
-        Ok(())
     }
 
     fn print(&mut self, call: &mut Call, event: ReadEvent) -> Result<(), CliError> {

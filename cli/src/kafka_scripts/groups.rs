@@ -9,7 +9,7 @@ use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= list describe delete reset-offsets group= all-groups \
     offsets members state? topic= all-topics to-earliest to-latest to-current to-offset= to-datetime= by-duration= shift-by= \
-    from-file= dry-run execute";
+    from-file= dry-run execute yes y";
 
 /// Title of a column with its minimum width. The last column is not padded if that is 0.
 type Column = (&'static str, usize);
@@ -29,13 +29,13 @@ struct ListedGroup {
 
 /// Item of `kr group describe`.
 #[derive(Deserialize)]
-pub(super) struct DescribedGroup {
+struct DescribedGroup {
     group: String,
     state: String,
     assignor: Option<String>,
     coordinator: Option<i32>,
     members: Vec<DescribedMember>,
-    pub(super) offsets: Vec<DescribedOffset>,
+    offsets: Vec<DescribedOffset>,
 }
 
 #[derive(Deserialize)]
@@ -48,13 +48,11 @@ struct DescribedMember {
 
 /// Partition that a group reads or has read.
 #[derive(Deserialize)]
-pub(super) struct DescribedOffset {
-    pub(super) topic: String,
-    pub(super) partition: i32,
-    pub(super) committed: Option<i64>,
-    pub(super) start: Option<i64>,
-    pub(super) end: Option<i64>,
-    pub(super) stable_end: Option<i64>,
+struct DescribedOffset {
+    topic: String,
+    partition: i32,
+    committed: Option<i64>,
+    end: Option<i64>,
     member_id: Option<String>,
     host: Option<String>,
     client_id: Option<String>,
@@ -143,7 +141,6 @@ async fn describe(call: &mut Call) -> Result<(), ScriptError> {
     for name in selected(call).await? {
         for group in call.items::<DescribedGroup>(&["group", "describe", "--", &name]).await? {
             if group.members.is_empty() {
-                call.context.io.flush()?;
                 call.context.io.print_stderr("");
                 call.context.warn(&format!("Consumer group '{name}' has no active members."));
             }
@@ -203,9 +200,9 @@ async fn print_state(call: &mut Call, group: DescribedGroup) -> Result<(), Scrip
 async fn delete(call: &mut Call) -> Result<(), ScriptError> {
     let names = selected(call).await?;
     if !names.is_empty() {
-        call.change(&[&["group", "delete", "--yes", "--"], &words(&names)[..]].concat()).await?;
+        call.change(&[&["group", "delete", "--"], &words(&names)[..]].concat()).await?;
     }
-    call.print_escaped(&format!(
+    call.print_success(&format!(
         "Deletion of requested consumer groups ('{}') was successful.",
         names.join("', '")
     ))
@@ -218,10 +215,16 @@ fn position(options: &mut ScriptOptions) -> Result<String, CliError> {
     } else if let Some(shift) = options.number("shift-by")? {
         format!("{shift:+}")
     } else if let Some(time) = options.value("to-datetime")? {
+        let Some((_, clock)) = time.split_once('T') else {
+            return Err(options.missing("a time such as 2026-01-31T12:00:00.000 after --to-datetime"));
+        };
         // Kafka reads a time without a zone as UTC.
-        let has_zone = time.split_once('T').is_none_or(|(_, clock)| clock.contains(['Z', '+', '-']));
-        if has_zone { time } else { time + "Z" }
+        if clock.contains(['Z', '+', '-']) { time } else { time + "Z" }
     } else if let Some(duration) = options.value("by-duration")? {
+        // `kr` would take a plain number for a number of records.
+        if duration.trim().parse::<i64>().is_ok() {
+            return Err(options.missing("a duration such as PT1H after --by-duration"));
+        }
         format!("-{duration}")
     } else if let Some(file) = options.value("from-file")? {
         format!("file:{file}")
@@ -232,21 +235,35 @@ fn position(options: &mut ScriptOptions) -> Result<String, CliError> {
 
 async fn reset(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
-    let mode = options.action("dry-run execute").ok();
+    let executes = options.flag("execute");
+    if executes && call.consent.is_dry_run {
+        return Err(CliError::usage("--dry-run and --execute exclude each other").into());
+    }
+
     let mut line = vec![format!("--to={}", position(options)?)];
-    line.push(if mode == Some("execute") { "--yes" } else { "--dry-run" }.to_owned());
+    line.push(if executes { "--yes" } else { "--dry-run" }.to_owned());
     line.extend(options.translated("topic", "topic"));
     line.extend(options.flag("all-topics").then(|| "--all-topics".to_owned()));
     let names = selected(call).await?;
-    if mode.is_none() {
+    if !executes && !call.consent.is_dry_run {
         call.context.warn("warning: without --execute, the offsets are not changed");
     }
     call.context.global.quiet = true;
     let existing = consumer_groups(call, &[]).await?;
+    let (known, new): (Vec<&str>, Vec<&str>) =
+        words(&names).into_iter().partition(|name| existing.iter().any(|listed| listed.group == *name));
+    let mut commands: Vec<_> = new.into_iter().map(|name| ("create", vec![name])).collect();
+    if !known.is_empty() {
+        commands.insert(0, ("reset", known));
+    }
+    call.require_one_command(
+        commands.len(),
+        "reset each group that does not exist yet in a call of its own",
+    )?;
+
     let mut offsets: Vec<ResetOffset> = Vec::new();
-    for name in &names {
-        let verb = if existing.iter().any(|listed| listed.group == *name) { "reset" } else { "create" };
-        offsets.extend(call.items(&[&["group", verb], &words(&line)[..], &["--", name]].concat()).await?);
+    for (verb, groups) in commands {
+        offsets.extend(call.items(&[&["group", verb], &words(&line)[..], &["--"], &groups].concat()).await?);
     }
     call.print("")?;
     let row = |row: ResetOffset| [row.group, row.topic, row.partition.to_string(), cell(row.new)];

@@ -1,14 +1,17 @@
-//! The scripts of Kafka that health checks, init containers and READMEs call. `kr` acts as one if a link gives it that name.
+//! The scripts of Kafka that health checks, init containers and READMEs call. `kr` acts as one if a link gives it that name,
+//! or if the name is its command.
 //!
 //! A script reads Kafka's options, runs commands of `kr`, and prints their results as Kafka does. Every failure has exit
-//! code 1. Other options, and the other scripts, fail with the line of `kr` to use.
+//! code 1. Other options, and the other scripts, fail with the command of `kr` to use.
 
 mod acls;
 mod call;
 mod cluster;
 mod configs;
+mod consent;
 mod consumer;
 mod groups;
+mod invocation;
 mod offsets;
 mod options;
 mod producer;
@@ -16,19 +19,20 @@ mod storage;
 mod topics;
 mod users;
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::path::Path;
 
 use kr_kafka::secrets::{has_secret_url, is_secret_name};
 
 use self::call::{Call, ScriptError, ScriptRun};
+use self::consent::Consent;
+pub(crate) use self::invocation::Invocation;
 use self::options::ScriptOptions;
-use crate::args::GlobalArgs;
 use crate::config::Config;
 use crate::context::Context;
 use crate::context::program::Program;
 use crate::error::{self, CliError, Exit};
-use crate::parse::guess::Guess;
+use crate::parse::guess::{Guess, is_only_run};
 use crate::process::environment::Environment;
 use crate::process::io::Io;
 
@@ -36,7 +40,7 @@ type Runner = fn(&mut Call) -> ScriptRun<'_>;
 
 /// Script of Kafka that `kr` knows.
 #[derive(Clone, Copy)]
-pub(crate) struct Script {
+struct Script {
     name: &'static str,
     /// Command of `kr` that does the same work.
     command: &'static str,
@@ -90,28 +94,25 @@ const SCRIPTS: [Script; 28] = [
 
 impl Script {
     /// Finds the script that a program is named after, with or without `.sh`.
-    pub(crate) fn named(program: &OsStr) -> Option<Self> {
+    fn named(program: &OsStr) -> Option<Self> {
         let name = Path::new(program).file_name()?.to_str()?;
         SCRIPTS.into_iter().find(|script| script.name == name.strip_suffix(".sh").unwrap_or(name))
     }
+}
 
+impl Invocation<'_> {
     /// Runs the script until it ends.
-    pub(crate) fn run(
-        self,
-        words: &[OsString],
-        program: Program,
-        environment: Environment,
-        mut io: Io,
-    ) -> Exit {
-        let prepared = self.prepare(words, &environment, &mut io);
-        let (options, config, run) = match prepared {
+    pub(crate) fn run(&self, program: Program, environment: Environment, mut io: Io) -> Exit {
+        let prepared = self.prepare(&environment, &mut io);
+        let (mut options, config, run) = match prepared {
             Ok(Some(prepared)) => prepared,
             Ok(None) => return Exit::DONE,
-            Err(error) => return exit_code(error::report(self.with_translation(error, words), &mut io)),
+            Err(error) => return exit_code(error::report(self.with_translation(error), &mut io)),
         };
 
-        let context = Context::new(program, GlobalArgs::default(), config, environment, io);
-        let mut call = Call { options, context };
+        let context = Context::new(program, self.global.clone(), config, environment, io);
+        let consent = Consent::take(&mut options, self.is_link);
+        let mut call = Call { options, context, consent, is_link: self.is_link };
         let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => {
                 let outcome = runtime.block_on(run(&mut call));
@@ -126,19 +127,23 @@ impl Script {
             Ok(()) => Exit::DONE,
             Err(ScriptError::Reported(_)) => Exit::FAILED,
             Err(ScriptError::Unreported(error)) => {
-                exit_code(call.context.report_error(&self.with_translation(error, words)))
+                exit_code(call.context.report_error(&self.with_translation(error)))
             }
         }
     }
 
-    fn hint(self) -> String {
-        format!("use `kr {}`", self.command)
+    fn hint(&self) -> String {
+        format!("use `kr {}`", self.script.command)
     }
 
     /// Replaces the name of the command in the hints with the whole line, if the call can be translated.
-    fn with_translation(self, mut error: CliError, words: &[OsString]) -> CliError {
-        let typed = words.iter().map(|word| word.to_string_lossy().into_owned());
-        let typed: Vec<String> = [self.name.to_owned()].into_iter().chain(typed).collect();
+    fn with_translation(&self, mut error: CliError) -> CliError {
+        if is_only_run(self.script.name) {
+            return error;
+        }
+
+        let line = [self.leading, &[self.script.name.into()], self.words].concat();
+        let typed: Vec<String> = line.iter().map(|word| word.to_string_lossy().into_owned()).collect();
         let has_password =
             typed.iter().any(|word| word.split('=').any(is_secret_name) || has_secret_url(word));
         if !has_password && let Some(at) = error.hints.iter().position(|hint| *hint == self.hint()) {
@@ -151,23 +156,26 @@ impl Script {
 
     /// Reads the options and the configuration. Returns `None` after it has printed the help or the version.
     fn prepare(
-        self,
-        words: &[OsString],
+        &self,
         environment: &Environment,
         io: &mut Io,
     ) -> Result<Option<(ScriptOptions, Config, Runner)>, CliError> {
         let hint = self.hint();
-        let Some((known, run)) = self.implementation else {
-            return Err(CliError::usage(format!("{} is not supported", self.name)).hint(hint));
+        let Some((known, run)) = self.script.implementation else {
+            return Err(CliError::usage(format!("{} is not supported", self.script.name)).hint(hint));
         };
-        let text = match words {
+        let text = match self.words {
             [word] if word == "--version" => format!("kr {}\n", env!("CARGO_PKG_VERSION")),
             [word] if word == "--help" || word == "-h" => {
-                format!("{} supports {}.\nFor everything else, {hint}.\n", self.name, options::listed(known))
+                format!(
+                    "{} supports {}.\nFor everything else, {hint}.\n",
+                    self.script.name,
+                    options::listed(known)
+                )
             }
             _ => {
-                let options = ScriptOptions::parse(self.name, known, hint, words)?;
-                return Ok(Some((options, Config::load(&GlobalArgs::default(), environment)?, run)));
+                let options = ScriptOptions::parse(self.script.name, known, hint, self.words)?;
+                return Ok(Some((options, Config::load(&self.global, environment)?, run)));
             }
         };
         io.print(text).and_then(|()| io.flush()).map(|()| None)

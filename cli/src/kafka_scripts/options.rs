@@ -7,6 +7,7 @@ use std::ffi::OsString;
 use kr_records::console::Properties;
 
 use crate::error::CliError;
+use crate::parse::guess::{is_only_run, script_flag_hint};
 
 /// Command line of a script.
 pub(super) struct ScriptOptions {
@@ -47,8 +48,7 @@ impl ScriptOptions {
 
             let (typed, attached) =
                 word.split_once('=').map_or((&*word, None), |(name, value)| (name, Some(value)));
-            let option =
-                find(known, typed.trim_start_matches('-')).ok_or_else(|| options.unsupported(typed))?;
+            let option = find(known, typed.trim_start_matches('-')).ok_or_else(|| options.unknown(typed))?;
             let name_and_value = if let Some(name) = option.strip_suffix('=') {
                 let value = attached.map(str::to_owned).or_else(|| words.next());
                 (name, value.ok_or_else(|| CliError::usage(format!("{typed} needs a value")))?)
@@ -69,6 +69,19 @@ impl ScriptOptions {
     /// Returns the error for something that only `kr` can do.
     pub(super) fn unsupported(&self, what: &str) -> CliError {
         CliError::usage(format!("{} does not support {what} here", self.script)).hint(&self.hint)
+    }
+
+    /// Returns the error for an option that the script lacks, with its equivalent in `kr`.
+    fn unknown(&self, option: &str) -> CliError {
+        let mut error = self.unsupported(option);
+        if ["-b", "-c", "--context", "-X"].contains(&option) {
+            error.hints = vec![format!("put the options of kr first: kr {option} VALUE {}", self.script)];
+        } else if is_only_run(self.script)
+            && let Some(hint) = script_flag_hint(self.script, option)
+        {
+            error.hints = vec![hint];
+        }
+        error
     }
 
     /// Returns the error for a command line that lacks something.

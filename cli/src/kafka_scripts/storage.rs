@@ -84,6 +84,12 @@ pub(super) fn edit_format(context: &Context, edit: impl FnOnce(&mut StorageForma
 }
 
 fn format(call: &mut Call) -> Result<(), ScriptError> {
+    if !call.is_link {
+        return Err(CliError::usage("kr does not format the directories of Apache Kafka")
+            .hint("use Kafka's own kafka-storage, or start a local cluster with `kr dev up`")
+            .into());
+    }
+
     let options = &mut call.options;
     let id = options.value("cluster-id t")?.ok_or_else(|| options.missing("--cluster-id"))?;
     let id = parse_cluster_id(&id).map_err(CliError::usage)?;

@@ -1,6 +1,6 @@
 //! `kafka-topics`: lists, creates, describes, grows and deletes topics.
 //!
-//! As in Kafka, `--topic` is a regular expression except with `--create`, and nothing asks for confirmation.
+//! As in Kafka, `--topic` is a regular expression except with `--create`.
 
 use kr_text::causes::with_causes;
 use serde::Deserialize;
@@ -10,7 +10,8 @@ use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= list create describe alter delete \
     topic= partitions= replication-factor= replica-assignment= config= if-not-exists if-exists exclude-internal \
-    topics-with-overrides under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions";
+    topics-with-overrides under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions \
+    yes y dry-run";
 
 #[derive(Deserialize)]
 struct ListedTopic {
@@ -128,7 +129,7 @@ async fn list(call: &mut Call) -> Result<(), ScriptError> {
 async fn create(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     let name = options.required("topic")?;
-    let mut line = vec!["topic".to_owned(), "create".to_owned(), "--yes".to_owned()];
+    let mut line = vec!["topic".to_owned(), "create".to_owned()];
     for option in ["partitions", "replication-factor"] {
         line.extend(
             options.number(option)?.filter(|count| *count != -1).map(|count| format!("--{option}={count}")),
@@ -141,7 +142,7 @@ async fn create(call: &mut Call) -> Result<(), ScriptError> {
     line.extend(options.flag("if-not-exists").then(|| "--if-not-exists".to_owned()));
     line.extend(["--".to_owned(), name.clone()]);
     call.connect().await?;
-    let created: Vec<CreatedTopic> = call.items(&words(&line)).await?;
+    let created: Vec<CreatedTopic> = call.changed_items(&words(&line)).await?;
     if created.iter().any(|topic| !topic.existed) {
         call.print(&format!("Created topic {name}."))
     } else {
@@ -219,8 +220,10 @@ async fn alter(call: &mut Call) -> Result<(), ScriptError> {
     let pattern = call.options.required("topic")?;
     let count = call.options.number("partitions")?;
     let count = count.ok_or_else(|| call.options.missing("--partitions"))?.to_string();
-    for name in existing(call, Some(pattern)).await? {
-        call.change(&["topic", "add-partitions", "--yes", "--", &name, &count]).await?;
+    let names = existing(call, Some(pattern)).await?;
+    call.require_one_command(names.len(), "alter one topic at a time")?;
+    for name in names {
+        call.change(&["topic", "add-partitions", "--", &name, &count]).await?;
     }
     Ok(())
 }
@@ -231,7 +234,7 @@ async fn delete(call: &mut Call) -> Result<(), ScriptError> {
     if names.is_empty() {
         return Ok(());
     }
-    call.change(&[&["topic", "delete", "--yes", "--"], &words(&names)[..]].concat()).await
+    call.change(&[&["topic", "delete", "--"], &words(&names)[..]].concat()).await
 }
 
 /// Creates a missing topic if the brokers would do that for Kafka's clients.
@@ -246,7 +249,7 @@ pub(super) async fn create_if_missing(call: &mut Call, topic: &str) -> Result<()
     let configs: Vec<BrokerConfig> =
         call.items(&["broker", "config", "get", &broker, "-k", "auto.create.topics.enable"]).await?;
     match configs.iter().any(|config| config.value.as_deref() == Some("true")) {
-        true => call.change(&["topic", "create", "--yes", "--if-not-exists", "--", topic]).await,
+        true => call.change(&["topic", "create", "--if-not-exists", "--", topic]).await,
         false => Ok(()),
     }
 }

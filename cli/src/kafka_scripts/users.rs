@@ -44,10 +44,12 @@ impl ConfigEdits {
         entity: &[&str],
     ) -> Result<(), ScriptError> {
         let added: Vec<String> = self.added.iter().map(|(key, value)| format!("{key}={value}")).collect();
-        for (verb, entries) in [("set", &added), ("unset", &self.deleted)] {
-            if !entries.is_empty() {
-                call.change(&[&[noun, verb, "--yes"], entity, &words(entries)].concat()).await?;
-            }
+        let mut commands = vec![("set", &added), ("unset", &self.deleted)];
+        commands.retain(|(_, entries)| !entries.is_empty());
+        call.require_one_command(commands.len(), "use --add-config and --delete-config in separate calls")?;
+
+        for (verb, entries) in commands {
+            call.change(&[&[noun, verb], entity, &words(entries)].concat()).await?;
         }
         Ok(())
     }
@@ -104,10 +106,11 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
         ScramFields::parse(&call.options, mechanism, fields, Some(name))
     };
     let credentials = edits.added.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
+    call.require_one_command(credentials.len() + edits.deleted.len(), "change one mechanism at a time")?;
 
     // In ZooKeeper mode, a broker's container can create users before it starts the broker.
-    let only_creates = edits.deleted.is_empty();
-    if is_unstarted_broker_container(call) && only_creates && call.options.flag("zookeeper") {
+    let only_creates = edits.deleted.is_empty() && !call.consent.is_dry_run;
+    if call.is_link && is_unstarted_broker_container(call) && only_creates && call.options.flag("zookeeper") {
         call.options.finish()?;
         call.context.note("the user is created when this container starts a new cluster");
         edit_format(&call.context, |format| {
@@ -124,12 +127,14 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
         call.context.io.stdin = Some(Box::new(Cursor::new(password)));
         let mechanism = format!("--mechanism={}", hash.mechanism().name().to_lowercase());
         let iterations = format!("--iterations={iterations}");
-        call.change(&["user", "set", "--yes", "--password-stdin", &mechanism, &iterations, "--", name])
-            .await?;
+        call.change(&["user", "set", "--password-stdin", &mechanism, &iterations, "--", name]).await?;
     }
     for mechanism in &edits.deleted {
         let mechanism = mechanism.to_lowercase();
-        call.change(&["user", "delete", "--yes", "--unsafe", "--mechanism", &mechanism, "--", name]).await?;
+        let mut line = vec!["user", "delete", "--mechanism", &mechanism];
+        line.extend(call.consent.is_unsafe.then_some("--unsafe"));
+        line.extend(["--", name]);
+        call.change(&line).await?;
     }
     Ok(())
 }

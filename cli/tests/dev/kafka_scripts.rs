@@ -176,3 +176,84 @@ fn acls_are_removed_only_with_their_operation() {
     acls("--remove --force --allow-principal User:a --operation Read");
     assert_eq!(acls("--list"), "");
 }
+
+#[test]
+fn script_after_kr_uses_the_context_and_needs_confirmation() {
+    let scripts = Scripts::start("");
+    assert_eq!(
+        scripts.done("kr kafka-topics.sh --create --topic kafka-topics"),
+        "Created topic kafka-topics.\n"
+    );
+    let delete = "kr -c dev bin/kafka-topics.sh --delete --topic kafka-.*";
+
+    assert!(scripts.fails(delete).1.contains("repeat with --yes"));
+    assert!(scripts.done(&format!("{delete} --dry-run")).contains("kafka-topics"));
+    assert_eq!(scripts.done("kr topic list kafka-topics -o name"), "kafka-topics\n");
+
+    scripts.done(&format!("{delete} --yes"));
+    assert_eq!(scripts.done("kr kafka-topics --bootstrap-server BROKER --list"), "\n");
+    assert!(scripts.done("kr journal").contains("delete"));
+}
+
+#[test]
+fn script_after_kr_obeys_a_read_only_context() {
+    let scripts = Scripts::start("--topic t:1");
+    scripts.done("kr context add prod -b BROKER --read-only");
+
+    for line in [
+        "kafka-topics --delete --topic t --yes",
+        "kafka-topics --bootstrap-server BROKER --create --topic u",
+        "kafka-configs --alter --topic t --add-config segment.ms=77777777",
+        "kafka-consumer-groups --reset-offsets --group g --topic t --to-latest --execute",
+        "kafka-acls --add --allow-principal User:a --topic t",
+        "kafka-console-consumer --topic t --group g --timeout-ms 60000",
+    ] {
+        assert!(scripts.fails(&format!("kr -c prod {line}")).1.contains("read-only"), "{line}");
+    }
+    let produced = scripts.run("kr -c prod kafka-console-producer --topic t", "a\n");
+    assert!(text(&produced.stderr).contains("read-only"), "{produced:?}");
+    assert_eq!(scripts.done("kr -c prod kafka-topics --list --exclude-internal"), "t\n");
+}
+
+#[test]
+fn script_after_kr_changes_nothing_if_its_meaning_would_differ() {
+    let scripts = Scripts::start("--topic t:1 --topic u:1");
+    let journal = scripts.done("kr journal");
+
+    for (line, advice) in [
+        ("kafka-topics --zookeeper zk.invalid --delete --topic t --yes", "--bootstrap-server"),
+        ("kafka-topics --bootstrap-server= --delete --topic t --yes", "--bootstrap-server"),
+        ("kafka-topics --delete --topic t --yes -c other", "options of kr first"),
+        ("kafka-topics --alter --topic t,u --partitions 2", "one topic"),
+        (
+            "kafka-configs --alter --topic t --add-config segment.ms=77777777 --delete-config x",
+            "separate calls",
+        ),
+        (
+            "kafka-consumer-groups --reset-offsets --group g --topic t --to-datetime 2026-01-31 --execute",
+            "a time",
+        ),
+        ("kafka-consumer-groups --reset-offsets --group g --topic t --by-duration 5 --execute", "PT1H"),
+        ("kafka-consumer-groups --delete-offsets --group g --topic t", "`kr offset delete`"),
+        ("kafka-console-producer --topic t --dry-run", "--dry-run"),
+        ("kafka-storage format -t abc -c server.properties", "does not format"),
+    ] {
+        assert!(scripts.fails(&format!("kr {line}")).1.contains(advice), "{line}");
+    }
+    assert_eq!(scripts.done("kr journal"), journal);
+}
+
+#[test]
+fn reset_to_a_datetime_reads_utc_in_any_time_zone() {
+    let scripts = Scripts::start("");
+    scripts.run("kr kafka-console-producer --topic t", "unread\n");
+    let an_hour_ago = jiff::Timestamp::now() - jiff::SignedDuration::from_hours(1);
+    let time = an_hour_ago.strftime("%Y-%m-%dT%H:%M:%S.000");
+
+    let reset =
+        format!("kafka-consumer-groups --reset-offsets --group g --topic t --to-datetime {time} --execute");
+    let output = scripts.user.command(&words(&reset)).env("TZ", "EST5").output().expect("kr runs");
+
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(scripts.done("kr offset export g"), "t,0,0\n");
+}

@@ -103,7 +103,7 @@ fn page() -> String {
     let mut text = format!(
         "# Apache Kafka's tools and `kr`\n\n\
          The `kr` command for each flag of Apache Kafka's tools: {supported} flags have one, and {} are not supported or not needed.\n\
-         You can also type the line of a script after `kr`, which prints its translation. VALUE is the value of the flag.\n\
+         `kr` also [runs the common scripts](command-line.md#kafkas-scripts) itself. VALUE is the value of the flag.\n\
          `.ci/refresh` generates this page from `parity.tsv`.\n\n\
          Unless a table lists them, these flags are the same in `kr`:\n{}.\n",
         rows.len() - supported,

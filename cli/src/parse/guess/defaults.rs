@@ -1,31 +1,23 @@
 //! Adds the options that make a translated line behave like the tool that it was written for.
 //!
 //! The rules translate words. But the tools also differ in what they do without an option: their consumers commit and wait,
-//! kcat has another partitioner, and `kafka-topics` takes a name for a pattern.
+//! and kcat has another partitioner.
 
-use kr_kafka::topic_name::is_legal_char;
-
-use super::scripts;
+use super::rules::with_value;
 
 /// Tool for which a line was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tool {
     Kcat,
     Rpk,
-    ConsoleConsumer,
-    KafkaTopics,
-    KafkaConfigs,
 }
 
 impl Tool {
     /// Recognises the tool by the first word after the global options.
     pub(super) fn of(word: &str) -> Option<Self> {
-        Some(match scripts::script_name(word) {
+        Some(match word {
             "kcat" | "kafkacat" | "-C" | "-P" | "-G" | "-t" => Self::Kcat,
             "rpk" => Self::Rpk,
-            "console-consumer" => Self::ConsoleConsumer,
-            "topics" if word != "topics" => Self::KafkaTopics,
-            "configs" => Self::KafkaConfigs,
             _ => return None,
         })
     }
@@ -49,9 +41,6 @@ impl Translation<'_> {
         match (self.command.as_str(), tool) {
             ("consume" | "topic consume", _) => self.commit_and_wait(tool),
             ("produce", Tool::Kcat) => self.produce_like_kcat(),
-            ("topic delete" | "topic describe", Tool::KafkaTopics) => self.match_topic_as_pattern(),
-            ("group reset", Tool::Rpk) => self.take_number_for_time(),
-            ("user set", Tool::KafkaConfigs) => self.keep_iterations(),
             _ => {}
         }
     }
@@ -61,19 +50,17 @@ impl Translation<'_> {
             self.add("--commit");
         }
 
-        // A consumer that starts at the end prints nothing unless it waits.
-        let ends_by_itself = self.has(&["-e"]) || self.mentions("--timeout-ms");
-        if ends_by_itself || self.has(&["--follow", "-F"]) {
-            return;
+        // A new group of kcat starts at the end.
+        let has_start = self.has(&["--offset", "-o"]) || self.mentions("auto.offset.reset=");
+        if tool == Tool::Kcat && self.has(&["--group"]) && !has_start {
+            self.add("--offset end");
         }
-        let has_start =
-            self.has(&["--offset", "-o", "--from-beginning"]) || self.mentions("auto.offset.reset=earliest");
-        if tool == Tool::ConsoleConsumer && !has_start {
-            self.add("--offset end --follow");
-        } else if matches!(
-            self.value_of(&["--offset", "-o"]).map(|word| word.as_str()),
-            Some("end" | "latest")
-        ) {
+
+        let has_end = match tool {
+            Tool::Kcat => self.has(&["-e"]) || self.values_of("-o").any(|offset| offset.starts_with("e@")),
+            Tool::Rpk => self.values_of("-o").chain(self.values_of("--offset")).any(is_closed_range),
+        };
+        if !has_end && !self.has(&["--follow", "-F"]) {
             self.add("--follow");
         }
     }
@@ -84,29 +71,6 @@ impl Translation<'_> {
         }
         if self.has(&["-K", "-k"]) && !self.has(&["-p"]) && !self.mentions("partitioner=") {
             self.add("--partitioner consistent");
-        }
-    }
-
-    fn match_topic_as_pattern(&mut self) {
-        let Some(topic) = self.words.first_mut().filter(|word| !word.starts_with('-')) else { return };
-        if !topic.chars().all(is_legal_char) {
-            *topic = topic.replace(',', "|");
-            self.add("--regex");
-        }
-    }
-
-    fn take_number_for_time(&mut self) {
-        if let Some(position) = self.value_of(&["--to"])
-            && position.parse::<u64>().is_ok()
-        {
-            position.insert(0, '@');
-        }
-    }
-
-    fn keep_iterations(&mut self) {
-        let after_name = self.typed.iter().find_map(|word| Some(word.split_once("iterations=")?.1));
-        if let Some(count) = after_name.and_then(|text| text.split([',', ']']).next()) {
-            self.add(&format!("--iterations {count}"));
         }
     }
 
@@ -123,13 +87,19 @@ impl Translation<'_> {
         self.typed.iter().any(|word| word.contains(text))
     }
 
-    /// Returns the word after one of these options.
-    fn value_of(&mut self, options: &[&str]) -> Option<&mut String> {
-        let position = self.words.iter().position(|word| options.contains(&word.as_str()))?;
-        self.words.get_mut(position + 1)
+    /// Returns the values of an option, whether they are attached to it or follow it.
+    fn values_of(&self, option: &str) -> impl Iterator<Item = &str> {
+        let options = (0..self.words.len()).filter_map(|index| with_value(&self.words[index..]));
+        options.filter(move |(name, ..)| *name == option).map(|(_, value, _)| value)
     }
 
     fn add(&mut self, options: &str) {
         self.words.extend(super::words(options));
     }
+}
+
+/// Returns true for an offset of rpk with an end, such as `:end` or `5:10`.
+fn is_closed_range(offset: &str) -> bool {
+    let is_one_time = offset.trim_start_matches('@').parse::<jiff::Timestamp>().is_ok();
+    !is_one_time && offset.trim_end_matches(':').contains(':')
 }

@@ -24,6 +24,7 @@ use crate::parse::tree;
 use crate::syntax::split_line::SplitLine;
 use defaults::{Tool, Translation};
 use rules::Rewritten;
+pub(crate) use scripts::{is_only_run, script_flag_hint};
 
 /// Maximum number of steps of a translation.
 const STEPS_MAX: usize = 100;
@@ -55,6 +56,11 @@ impl Guess {
     pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
         let mut guess = Self::default();
         let start = SplitLine::of(root, typed);
+        if let Some(advice) = scripts::advice_to_run(root, &start) {
+            guess.notes.push(advice);
+            return guess;
+        }
+
         // A first word that is no command of `kr` may be the name of another tool.
         let tool =
             if start.path.is_empty() { start.rest.first().and_then(|word| Tool::of(word)) } else { None };
@@ -69,7 +75,7 @@ impl Guess {
             let rewritten = match guess.rewrite(root, &line) {
                 Rewritten::Lines(lines) => lines,
                 Rewritten::Advice(advice) => {
-                    guess.notes.push(advice.to_owned());
+                    guess.notes.push(advice);
                     continue;
                 }
             };
@@ -97,7 +103,7 @@ impl Guess {
         Rewritten::Lines(match scripts::translate_flag(root, line, &mut self.notes) {
             Some(words) => vec![words],
             None if line.rest == ["--help"] => Vec::new(),
-            None if line.command.has_subcommands() => search::commands(root, line),
+            None if line.command.has_subcommands() => return search::commands(root, line),
             None => Vec::from_iter(search::arguments(root, line)),
         })
     }
@@ -174,4 +180,9 @@ fn shown_word(word: &str) -> String {
 
 fn words(text: &str) -> Vec<String> {
     text.split_whitespace().map(str::to_owned).collect()
+}
+
+/// Returns true for `KEY=VALUE`.
+fn is_pair(word: &str) -> bool {
+    !word.starts_with('-') && word.contains('=')
 }

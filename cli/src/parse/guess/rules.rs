@@ -10,7 +10,7 @@ pub(super) enum Rewritten {
     /// Words of the command lines that may be meant.
     Lines(Vec<Vec<String>>),
     /// Advice for a line that has no single equivalent.
-    Advice(&'static str),
+    Advice(String),
 }
 
 /// Returns the pattern and the result of each rule.
@@ -24,7 +24,7 @@ pub(super) fn apply(words: &[String]) -> Option<(&'static str, Rewritten)> {
     all().find_map(|(pattern, result)| {
         let (captures, rest) = find(pattern, words)?;
         let rewritten = match result.strip_prefix('"') {
-            Some(advice) => Rewritten::Advice(advice.trim_end_matches('"')),
+            Some(advice) => Rewritten::Advice(advice.trim_end_matches('"').to_owned()),
             None => Rewritten::Lines(
                 result.split(" || ").map(|line| fill(line, &captures, rest.clone())).collect(),
             ),

@@ -1,7 +1,10 @@
 //! Translates the names and flags of Apache Kafka's scripts with the table behind `docs/reference/parity.md`.
+//!
+//! Whole lines of the scripts that `kr` runs are not translated, because replacing flags does not keep their meaning.
 
 use clap::Command;
 
+use super::is_pair;
 use super::rules::with_value;
 use crate::args::is_below;
 use crate::syntax::split_line::{SplitLine, option_in};
@@ -44,6 +47,34 @@ const SCRIPTS: [(&str, &str); 29] = [
     ("transactions", "txn"),
 ];
 
+/// Scripts whose lines are run, and never translated.
+const ONLY_RUN: [&str; 7] =
+    ["acls", "configs", "console-consumer", "console-producer", "consumer-groups", "get-offsets", "topics"];
+
+/// Flags with which these scripts select their action.
+const ACTIONS: [&str; 8] =
+    ["--add", "--alter", "--create", "--delete", "--describe", "--list", "--remove", "--reset-offsets"];
+
+/// Returns true if a word names a script whose lines are run, and never translated.
+pub(crate) fn is_only_run(word: &str) -> bool {
+    ONLY_RUN.contains(&script_name(word))
+}
+
+/// Points to the script for a line that lacks its full name, such as `kr topics --list` or `kr console-consumer`.
+pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<String> {
+    let first = line.rest.first()?;
+    let (script, command) =
+        SCRIPTS.iter().filter(|(script, _)| is_only_run(script)).find(|(script, command)| {
+            if line.path.is_empty() {
+                return script_name(first) == *script;
+            }
+            let has_flag_for_verb = line.command.has_subcommands() && foreign_flags(root, line).contains(&0);
+            let has_action = line.rest.iter().any(|word| ACTIONS.contains(&word.as_str()));
+            line.path == [*command] && has_flag_for_verb && has_action
+        })?;
+    Some(format!("put the options of Kafka's script after `kr kafka-{script}`, or see `kr {command} --help`"))
+}
+
 /// Returns the flags of a script with their equivalents.
 fn rows(script: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     PARITY.lines().filter_map(move |line| {
@@ -52,7 +83,7 @@ fn rows(script: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
     })
 }
 
-pub(super) fn script_name(word: &str) -> &str {
+fn script_name(word: &str) -> &str {
     word.rsplit('/').next().unwrap_or(word).trim_start_matches("kafka-").trim_end_matches(".sh")
 }
 
@@ -95,6 +126,16 @@ pub(super) fn translate_flag(
     }
 
     for at in foreign_flags(root, line) {
+        // This flag takes several values, and `-X` only one.
+        if let [flag, _, second, ..] = &line.rest[at..]
+            && flag == "--producer-props"
+            && is_pair(second)
+        {
+            let mut rest = line.rest.clone();
+            rest.insert(at + 2, flag.clone());
+            return Some([line.path.clone(), rest].concat());
+        }
+
         for equivalent in equivalents(line, &line.rest[at]) {
             if let Some(words) =
                 equivalent.strip_prefix("kr ").and_then(|text| replaced(root, line, at, text))
@@ -149,10 +190,23 @@ fn replaced(root: &Command, line: &SplitLine<'_>, at: usize, equivalent: &str) -
 pub(super) fn explain_flag(root: &Command, line: &SplitLine<'_>) -> Option<String> {
     foreign_flags(root, line).into_iter().find_map(|at| {
         let flag = line.rest[at].split('=').next()?;
-        let equivalent = *equivalents(line, flag).first()?;
-        Some(match equivalent.strip_prefix("no: ").or(equivalent.strip_prefix("unneeded: ")) {
-            Some(reason) => format!("{flag} has no equivalent: {reason}"),
-            None => format!("for {flag}, use `{equivalent}`"),
-        })
+        // Several verbs of a script can have the flag, such as `upgrade` and `downgrade`.
+        let equivalents = equivalents(line, flag);
+        let command = format!("kr {}", line.path.join(" "));
+        let of_command = equivalents.iter().find(|equivalent| is_below(equivalent, &command));
+        Some(flag_hint(flag, of_command.or(equivalents.first())?))
     })
+}
+
+/// Names the equivalent of one flag of a script.
+pub(crate) fn script_flag_hint(script: &str, flag: &str) -> Option<String> {
+    let (_, equivalent) = rows(script_name(script)).find(|(known, _)| *known == flag)?;
+    Some(flag_hint(flag, equivalent))
+}
+
+fn flag_hint(flag: &str, equivalent: &str) -> String {
+    match equivalent.strip_prefix("no: ").or(equivalent.strip_prefix("unneeded: ")) {
+        Some(reason) => format!("{flag} has no equivalent: {reason}"),
+        None => format!("for {flag}, use `{equivalent}`"),
+    }
 }

@@ -1,10 +1,12 @@
 //! Looks for an unknown word in the command tree: in another place, under a synonym, or with a typing error.
+//!
+//! A command that only shares a word may do something else, so only its help is offered.
 
 use clap::Command;
 use kr_text::spelling::is_typo;
 
 use super::rules::{self, Rewritten};
-use super::{scripts, words};
+use super::{SUGGESTIONS_MAX, is_pair, scripts, words};
 use crate::syntax::split_line::{SplitLine, option_in};
 
 /// Verbs with the same meaning. A noun has at most one of each list as its own.
@@ -28,57 +30,53 @@ const BEFORE_A_NAME: [(&str, &str); 8] = [
     ("undo", "undo apply"),
 ];
 
-/// Nouns that people put after a verb such as `start` or `stop`.
-const NOUNS_OF_NODES: [&str; 8] =
-    ["cluster", "kafka", "container", "broker", "brokers", "node", "nodes", "controller"];
-
 /// Returns the lines that may be meant by one that ends at a noun. They start with their command.
-pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Vec<Vec<String>> {
+pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Rewritten {
     let SplitLine { command, path, rest, .. } = line;
     let has_verb = |verb: &&str| command.find_subcommand(verb).is_some();
     let Some((word, after)) = rest.split_first().filter(|(word, _)| !word.starts_with('-')) else {
         // The verb is missing, so one that only reads is assumed.
         let default_verb = ["list", "status", "info"].into_iter().find(has_verb);
-        return Vec::from_iter(default_verb.map(|verb| join_line(path, verb, rest)));
+        return Rewritten::Lines(Vec::from_iter(default_verb.map(|verb| join_line(path, verb, rest))));
     };
 
     // The word may be one of Kafka's scripts, a synonym of a verb, or `help`.
     if path.is_empty()
         && let Some(name) = scripts::command_of(word)
     {
-        return vec![join_line(path, name, after)];
+        return Rewritten::Lines(vec![join_line(path, name, after)]);
     }
     if let Some(verb) = synonyms_of(word).find(has_verb) {
-        return vec![join_line(path, verb, after)];
+        return Rewritten::Lines(vec![join_line(path, verb, after)]);
     }
     if word == "help" {
-        return vec![join_line(path, "--help", after)];
+        return Rewritten::Lines(vec![join_line(path, "--help", after)]);
     }
 
     // The verb may come before the noun, as in kubectl.
     if path.is_empty()
         && let Some(swapped) = noun_first(root, word, after)
     {
-        return vec![swapped];
+        return Rewritten::Lines(vec![swapped]);
     }
     // rpk has many nouns below `cluster` that are at the top level here.
     if path == &["cluster"] && root.find_subcommand(word).is_some() {
-        return vec![rest.clone()];
+        return Rewritten::Lines(vec![rest.clone()]);
     }
 
     // The word may name a command further down in the tree.
     let nested = named_below(command, word);
     if !nested.is_empty() {
-        return lines_of_nested(path, &nested, word, after);
+        return Rewritten::Advice(help_of_nested(path, &nested));
     }
 
     let names = command.get_subcommands().filter(|inner| !inner.is_hide_set()).map(Command::get_name);
     let similar_names: Vec<&str> = names.filter(|name| is_typo(word, name)).collect();
     if !similar_names.is_empty() {
-        return similar_names.iter().map(|name| join_line(path, name, after)).collect();
+        return Rewritten::Lines(similar_names.iter().map(|name| join_line(path, name, after)).collect());
     }
 
-    Vec::from_iter(with_default_command(path, rest))
+    Rewritten::Lines(Vec::from_iter(with_default_command(path, rest)))
 }
 
 /// Returns the words of a noun's path, of a command below it, and of the arguments.
@@ -91,38 +89,39 @@ fn synonyms_of(word: &str) -> impl Iterator<Item = &'static str> {
     SYNONYMS.into_iter().filter(move |verbs| verbs.contains(&word)).flatten().copied()
 }
 
-/// Returns a line for each of the `nested` commands below `path` that `word` names.
-fn lines_of_nested(path: &[String], nested: &[String], word: &str, after: &[String]) -> Vec<Vec<String>> {
-    // In `kr stop broker 2`, the second word is a noun, which a verb of `kr dev` would take for a node.
-    let is_dev_verb = nested.iter().any(|command| command.starts_with(" dev "));
-    if is_dev_verb
-        && let [noun, operands @ ..] = after
-        && NOUNS_OF_NODES.contains(&noun.as_str())
-    {
-        let is_whole_cluster = ["cluster", "container"].contains(&noun.as_str());
-        let noun_then_verb = [&[noun.clone(), word.to_owned()], operands].concat();
-        return if is_whole_cluster { vec![noun_then_verb] } else { Vec::new() };
-    }
-    nested.iter().map(|command| join_line(path, command, after)).collect()
+/// Points to the help of the `nested` commands below `path`, and to the list of all commands.
+fn help_of_nested(path: &[String], nested: &[String]) -> String {
+    let help = |command: &str| format!("`kr {}`", join_line(path, command, &words("--help")).join(" "));
+    let mut nested: Vec<&String> = nested.iter().collect();
+    // Most lines are about topics and groups.
+    nested.sort_by_key(|command| !command.starts_with(" topic ") && !command.starts_with(" group "));
+    let pages: Vec<String> = nested.iter().take(SUGGESTIONS_MAX).map(|command| help(command)).collect();
+    format!("see {}, or list the commands with {}", pages.join(", "), help(""))
 }
 
-/// Inserts the default command of a noun, if it has one, as in `kr offsets orders`. It replaces a common verb
+/// Inserts the default command of a noun, if it has one, as in `kr offsets orders`. If both only read, it replaces a verb
 /// that the noun lacks.
 fn with_default_command(path: &[String], rest: &[String]) -> Option<Vec<String>> {
     let (noun, default_command) = BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" "))?;
-    if noun.ends_with(" config") && rest.iter().any(|word| is_pair(word)) {
-        return Some(join_line(path, "set", rest));
+    let (word, after) = rest.split_first()?;
+    if *noun == "undo" && word != "last" && !word.contains(|c: char| c.is_ascii_digit()) {
+        return None;
+    }
+    if synonyms_of(word).next().is_some() {
+        let only_reads = synonyms_of(word).any(|verb| verb == "get");
+        return only_reads.then(|| join_line(&[], default_command, after));
     }
 
-    let (word, after) = rest.split_first()?;
-    let is_verb = synonyms_of(word).next().is_some();
-    let operands = if is_verb { after } else { rest };
-    Some([&words(default_command)[..], operands].concat())
-}
-
-/// Returns true for `KEY=VALUE`.
-fn is_pair(word: &str) -> bool {
-    !word.starts_with('-') && word.contains('=')
+    // A word before another name is an unknown verb. Only the key of a config follows a name.
+    let is_config = noun.ends_with(" config");
+    let is_name = |next: &String| !(next.starts_with('-') || is_config && next.contains('.'));
+    if after.first().is_some_and(is_name) {
+        return None;
+    }
+    if is_config && rest.iter().any(|word| is_pair(word)) {
+        return Some(join_line(path, "set", rest));
+    }
+    Some(join_line(&[], default_command, rest))
 }
 
 /// Reorders a line in the style of kubectl, such as `get topics` or `describe topic/orders`.
