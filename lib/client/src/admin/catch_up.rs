@@ -24,6 +24,9 @@ const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 /// Maximum time to find a broker that is up to date, long enough to try three.
 const SEARCH_WITHIN: Duration = Duration::from_secs(4);
 
+/// The same before a change, which is better late than planned from outdated metadata.
+const SEARCH_BEFORE_CHANGE: Duration = Duration::from_secs(12);
+
 /// Interval between two requests.
 const ASK_EVERY: Duration = Duration::from_millis(10);
 
@@ -49,8 +52,17 @@ impl Client {
     ///
     /// Returns false if this cannot be confirmed, also with ZooKeeper and without permission to describe the cluster.
     pub fn catch_up<'a>(&'a self, routes: &'a [Route<'a>]) -> BoxFuture<'a, bool> {
+        self.catch_up_within(SEARCH_WITHIN, routes)
+    }
+
+    /// Like [`Client::catch_up`], but gives busy brokers more time.
+    pub fn catch_up_to_change<'a>(&'a self, routes: &'a [Route<'a>]) -> BoxFuture<'a, bool> {
+        self.catch_up_within(SEARCH_BEFORE_CHANGE, routes)
+    }
+
+    fn catch_up_within<'a>(&'a self, limit: Duration, routes: &'a [Route<'a>]) -> BoxFuture<'a, bool> {
         Box::pin(async move {
-            let selected = timeout(self.patience(SEARCH_WITHIN), self.select_current_broker()).await;
+            let selected = timeout(self.patience(limit), self.select_current_broker()).await;
             self.set_outdated(match selected {
                 Ok(Some(_)) => None,
                 Ok(None) => Some(Outdated::Failed),
@@ -76,6 +88,12 @@ impl Client {
         })
     }
 
+    /// Returns true if a broker has answered that this user may not describe the quorum, or does not offer it. Then
+    /// only the changed values themselves show that the broker has applied a change.
+    pub fn is_quorum_hidden(&self) -> bool {
+        self.visibility().is_quorum_hidden
+    }
+
     /// Tries the brokers in turn, starting with the one in use. Returns the end of the committed metadata if it is known,
     /// or `None` if all brokers fail.
     async fn select_current_broker(&self) -> Option<Option<Offset>> {
@@ -88,6 +106,7 @@ impl Client {
         if state != BrokerMetadata::WithoutQuorum {
             self.inner.pool.prefer(&addresses[index], &addresses[..index]);
         }
+        self.visibility().is_quorum_hidden = !matches!(state, BrokerMetadata::Applied(_));
         if index > 0 {
             // The list of brokers came from an outdated one.
             self.refresh(Topics::Named(&[]), self.options().request_timeout).await.ok()?;

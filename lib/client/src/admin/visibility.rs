@@ -138,6 +138,8 @@ pub(crate) struct Visibility {
     unread: BTreeMap<&'static str, String>,
     /// True if the last search for a broker that is up to date has failed.
     outdated: Option<Outdated>,
+    /// True if that search could not learn the end of the metadata log.
+    pub(super) is_quorum_hidden: bool,
 }
 
 /// Name to ask a broker for, and the resources that it stands for.
@@ -353,7 +355,7 @@ impl Client {
         Ok(None)
     }
 
-    fn visibility(&self) -> MutexGuard<'_, Visibility> {
+    pub(super) fn visibility(&self) -> MutexGuard<'_, Visibility> {
         self.inner.visibility.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

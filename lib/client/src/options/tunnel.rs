@@ -82,6 +82,11 @@ impl Tunnel {
         self.proxy.is_some()
     }
 
+    /// Returns true if connections may start a proxy command.
+    pub(crate) fn has_proxy_command(&self) -> bool {
+        matches!(self.proxy, Some(Proxy::Command(_)))
+    }
+
     /// Returns the address to connect to in place of this one. A rule with a port takes precedence over one without,
     /// and a later rule over an earlier one.
     pub fn target(&self, address: &Address) -> Address {
