@@ -27,6 +27,7 @@ use kr_client::safety::Guard;
 use kr_client::undo::UndoData;
 use kr_connect::Connect;
 use kr_ops::change::{Change, Intent};
+use kr_ops::cluster::unconfirmed;
 use kr_ops::error::Kind;
 use kr_ops::observer::warn_each;
 use kr_ops::report::{Failure, Report};
@@ -140,6 +141,11 @@ pub async fn send<T>(
     let mut sent = start(context, reviewed, change).await?;
     fill(report, &mut sent);
     report.failures.extend(sent.failures.drain(..).map(|(_, failure)| failure));
+    if sent.steps == 0 && report.failures.is_empty() {
+        // Outdated metadata does not prove that there is nothing to change.
+        report.failures.extend(unconfirmed::outdated(&context.client().await?));
+    }
+
     if !change.dry_run && sent.steps > 0 {
         // The data of single waves must not stand in for a change that cannot be undone as a whole.
         context.open_change.iter_mut().for_each(|entry| entry.so_far = None);
@@ -147,7 +153,7 @@ pub async fn send<T>(
             context,
             reviewed.intent().undoes.as_deref(),
             Ok(sent.undo.take()),
-            outcome_of(report),
+            with_effect(outcome_of(report), &sent),
             &mut report.failures,
         )?;
     }
@@ -183,7 +189,7 @@ fn start<'a>(
         }
 
         let Some(PermittedChange { cluster_id }) = check_and_confirm(context, review, change).await? else {
-            return kr_ops::send::validate(&client, &reviewed.intent().changes).await;
+            return kr_ops::send::validate(&client, reviewed.intent()).await;
         };
         context.open_change = open_journal_entry(context, review, cluster_id);
         send_confirmed(context, &client, reviewed).await
@@ -224,7 +230,8 @@ pub async fn send_to_dev_cluster(
     let mut sent = send_confirmed(context, client, &reviewed).await?;
     let outcome = if sent.failures.is_empty() { Outcome::Done } else { Outcome::Partly };
     let mut failures: Vec<_> = sent.failures.iter().map(|(_, failure)| failure.clone()).collect();
-    record_result(context, None, Ok(sent.undo.take()), outcome, &mut failures).map(|()| sent)
+    record_result(context, None, Ok(sent.undo.take()), with_effect(outcome, &sent), &mut failures)
+        .map(|()| sent)
 }
 
 /// Makes a change with its own sender, and prints the report.
@@ -456,6 +463,15 @@ fn outcome_of<T>(report: &Report<T>) -> Outcome {
         _ if report.failures.iter().any(Failure::is_unknown_outcome) => Outcome::Unknown,
         (false, true) => Outcome::Failed,
         (false, false) => Outcome::Partly,
+    }
+}
+
+/// Corrects the outcome of steps that have changed nothing, so that `kr undo apply last` skips them.
+fn with_effect(outcome: Outcome, sent: &Sent) -> Outcome {
+    match outcome {
+        Outcome::Done if !sent.has_effect => Outcome::Unchanged,
+        Outcome::Partly if !sent.has_effect => Outcome::Failed,
+        outcome => outcome,
     }
 }
 

@@ -1,10 +1,11 @@
 //! Deletes topics: shows the data that will be lost, asks for confirmation, and prints the result.
 
 use kr_client::cluster_view::Topic;
-use kr_ops::change::Change;
+use kr_ops::change::{Change, Intent};
+use kr_ops::cluster::unconfirmed;
 use kr_ops::report::{Failure, Report};
 use kr_ops::send::Target;
-use kr_ops::topic::lookup::is_unknown;
+use kr_ops::topic::lookup::{confirm_absence, is_unknown};
 use kr_ops::topic::usage::{TopicUsage, usage_of_topics};
 use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
@@ -94,14 +95,19 @@ pub async fn run(args: &TopicDeletion, context: &mut Context) -> Result<Exit, Cl
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
     let client = context.client_to_change().await?;
     let topics = select_topics(args, context, &mut report.failures).await?;
+    if args.topics.is_pattern() {
+        // Further topics may match.
+        report.failures.extend(unconfirmed::outdated(&client));
+    }
     if topics.is_empty() {
         return context.show(&report);
     }
     let all: Vec<&Topic> = topics.iter().collect();
     let mut found = usage_of_topics(&client, &context.workers(), &all).await;
     let with_usage = |topic: &Topic| (topic.clone(), found.get(&topic.name).cloned().unwrap_or_default());
-    let reviewed =
-        change::review(context, Change::DeleteTopics(topics.iter().map(with_usage).collect()).into()).await?;
+    let deletion = Change::DeleteTopics(topics.iter().map(with_usage).collect());
+    let reviewed = change::review(context, Intent { wants_state: args.if_exists, ..deletion.into() }).await?;
+
     let row = |topic: &Topic| TopicDeleteRow::of(topic, found.remove(&topic.name).unwrap_or_default());
     report.items = topics.iter().map(row).collect();
     change::send_rows(context, &reviewed, &args.change, report, |row| Target::Topic(row.name.clone())).await
@@ -113,8 +119,11 @@ async fn select_topics(
     context: &mut Context,
     failures: &mut Vec<Failure>,
 ) -> Result<Vec<Topic>, CliError> {
+    let mut found = args.topics.find_with_ids(&args.ids, context, args.include_internal).await?;
+    Box::pin(confirm_absence(&context.client().await?, &mut found)).await?;
+
     let mut topics = Vec::new();
-    for (name, topic) in args.topics.find_with_ids(&args.ids, context, args.include_internal).await? {
+    for (name, topic) in found {
         match topic {
             Ok(topic) => {
                 if !args.include_internal {

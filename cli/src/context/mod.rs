@@ -164,7 +164,7 @@ impl Context {
     /// applied all earlier changes. If there is none, the command warns of this gap ([`Client::outdated`]).
     pub async fn client_to_change(&mut self) -> Result<Client, CliError> {
         let client = self.client().await?;
-        client.catch_up(&[Route::Any]).await;
+        client.catch_up_to_change(&[Route::Any]).await;
         Ok(client)
     }
 

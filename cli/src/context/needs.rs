@@ -23,7 +23,7 @@ const QUORUM: &[&str] = &[
     "topic list",
 ];
 
-/// Commands that ask leaders or coordinators, besides those that fetch records.
+/// Commands that ask leaders or coordinators, or wait for all brokers, besides those that fetch records.
 const BROKERS: &[&str] = &[
     "group describe",
     "group lag",
@@ -32,6 +32,11 @@ const BROKERS: &[&str] = &[
     "partition describe",
     "partition explain",
     "partition list",
+    "topic config append",
+    "topic config set",
+    "topic config subtract",
+    "topic config unset",
+    "topic create",
     "topic delete",
     "topic describe",
     "topic groups",

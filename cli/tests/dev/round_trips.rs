@@ -17,10 +17,10 @@ use super::{User, words};
 const COMMANDS: &[(&str, usize)] = &[
     ("topic list", 4),
     ("topic describe orders", 6),
-    ("topic create other", 4),
+    ("topic create other", 5),
     ("topic offsets orders", 5),
-    ("topic config set other retention.ms=999999999", 7),
-    ("topic delete other --yes", 8),
+    ("topic config set other retention.ms=999999999", 8),
+    ("topic delete other --yes", 9),
     ("group list", 5),
     ("group lag", 7),
     ("group describe billing", 7),

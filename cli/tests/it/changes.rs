@@ -2,6 +2,8 @@
 //! journal and undo.
 
 mod dry_runs;
+mod lagging_brokers;
+mod races;
 mod same_risk;
 mod scale;
 

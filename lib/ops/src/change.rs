@@ -41,6 +41,8 @@ pub struct Intent {
     pub accepted: Option<BTreeSet<String>>,
     /// True if the user overrides the refusals with `--unsafe`.
     pub is_unsafe: bool,
+    /// True if the user asks for a state, so that it is no failure if someone else creates or deletes an object first.
+    pub wants_state: bool,
     /// Id of the journal entry that the changes undo.
     pub undoes: Option<String>,
 }

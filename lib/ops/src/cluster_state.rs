@@ -15,6 +15,7 @@ use crate::cluster::unconfirmed::outdated;
 use crate::manifest::plan::ClusterState;
 use crate::manifest::{Manifest, Object, Section, Topic, User};
 use crate::report::{Failure, successes};
+use crate::topic::lookup::is_unknown;
 
 /// Result of reading a cluster.
 #[derive(Debug, Default)]
@@ -142,9 +143,14 @@ async fn topics(
     let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect();
     let targets: Vec<ConfigTarget> =
         topics.keys().filter(|name| needs_configs(name)).cloned().map(ConfigTarget::Topic).collect();
-    for (target, configs) in
-        successes(client.describe_all_configs(&targets, ConfigDetail::default()).await?, failures)
-    {
+    let mut described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
+
+    // These topics were deleted after the listing.
+    for (target, _) in described.extract_if(.., |(_, configs)| configs.as_ref().is_err_and(is_unknown)) {
+        topics.remove(&target.resource().1);
+    }
+
+    for (target, configs) in successes(described, failures) {
         let own = configs.into_iter().filter(|config| config.source == ConfigSource::Topic);
         if let Some(topic) = topics.get_mut(&target.resource().1) {
             topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect());

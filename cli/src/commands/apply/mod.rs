@@ -255,7 +255,7 @@ async fn validated_steps(
     let inputs = intent::StepInputs { throttle: planned.throttle, password: &password, workers: &workers };
     let steps = intent::of(client, &all_batches, inputs, context).await?;
 
-    let (_, rejected) = results(&all_batches, &mut validate(client, &steps.changes).await?);
+    let (_, rejected) = results(&all_batches, &mut validate(client, &steps).await?);
     planned.impossible.extend(rejected);
     Ok((all_batches, steps))
 }

@@ -116,7 +116,7 @@ async fn run(
     let mut changes = Vec::new();
     if let Some(min_isr_change) = min_isr_change {
         // An upgrade that the cluster rejects should leave no config behind.
-        kr_ops::send::validate(&client, std::slice::from_ref(&feature_change)).await?;
+        kr_ops::send::validate(&client, &feature_change.clone().into()).await?;
         context.note("min.insync.replicas of the brokers becomes a setting of the whole cluster, so that the upgrade keeps it");
         changes.push(min_isr_change);
     }

@@ -94,8 +94,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
         state: row.state.clone(),
         offsets: offsets[&row.group].clone(),
     };
-    let reviewed =
-        change::review(context, Change::DeleteGroups(report.items.iter().map(deleted).collect()).into())
-            .await?;
+    let deletion = Change::DeleteGroups(report.items.iter().map(deleted).collect());
+    let reviewed = change::review(context, Intent { wants_state: args.if_exists, ..deletion.into() }).await?;
     change::send_rows(context, &reviewed, &args.change, report, |row| Target::Group(row.group.clone())).await
 }

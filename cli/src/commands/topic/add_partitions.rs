@@ -3,6 +3,7 @@
 
 use kr_ops::change::PartitionIncrease;
 use kr_ops::send::Target;
+use kr_ops::topic::lookup::confirm_absence;
 
 use super::create::parse_assignment;
 use crate::commands::prelude::*;
@@ -56,7 +57,9 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
     let assignments = args.assign.as_deref().map_or(Ok(Vec::new()), parse_assignment)?;
     let client = context.client_to_change().await?;
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
-    let topic = match client.describe_topics(&[&args.topic]).await?.pop() {
+    let mut found = client.describe_topics(&[&args.topic]).await?;
+    Box::pin(confirm_absence(&client, &mut found)).await?;
+    let topic = match found.pop() {
         Some((_, Ok(topic))) => topic,
         Some((name, Err(error))) => {
             report.failures.push(Failure::of(name, &error));
@@ -102,5 +105,14 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
         assignments,
     };
     let reviewed = change::review(context, Change::AddPartitions(vec![increase]).into()).await?;
-    change::send_rows(context, &reviewed, &args.change, report, |row| Target::Topic(row.name.clone())).await
+    let target = Target::Topic(topic.name);
+    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+        if sent.made_by_others.contains(&target) {
+            report.items.iter_mut().for_each(|row| row.partitions_before = wanted);
+        } else if !sent.is_made(&target) {
+            report.items.clear();
+        }
+    })
+    .await?;
+    context.show(&report)
 }

@@ -11,6 +11,7 @@ use kr_client::cluster_view::Topic;
 use kr_client::{Error, ResourceName};
 use kr_ops::error::Kind;
 use kr_ops::report::{Failure, successes};
+use kr_ops::topic::lookup::confirm_absence;
 use kr_ops::topic::pattern::NamePattern;
 use kr_wire::ids::{TopicId, parse_uuid_text};
 
@@ -104,6 +105,22 @@ impl TopicSelection {
     ) -> Result<Vec<Topic>, CliError> {
         let found = successes(self.find(context, with_internal).await?, failures);
         Ok(found.into_iter().map(|(_, topic)| topic).collect())
+    }
+
+    /// Like [`Self::find_existing`], but also finds the topics that a busy broker does not show yet.
+    pub async fn find_to_change(
+        &self,
+        context: &mut Context,
+        with_internal: bool,
+        failures: &mut Vec<Failure>,
+    ) -> Result<Vec<Topic>, CliError> {
+        if self.is_pattern() && !self.is_empty() {
+            context.client_to_change().await?;
+        }
+
+        let mut found = self.find(context, with_internal).await?;
+        Box::pin(confirm_absence(&context.client().await?, &mut found)).await?;
+        Ok(successes(found, failures).into_iter().map(|(_, topic)| topic).collect())
     }
 
     /// Returns the names as they were typed and as patterns, for topics that are not in a cluster.

@@ -150,5 +150,16 @@ pub fn results<'a>(batches: &'a [Batch], sent: &mut Sent) -> (Vec<&'a Change>, V
         .zip(batches)
         .flat_map(|(step, batch)| batch.changes.iter().map(move |change| (step, change)));
     let made = all.filter(|(step, change)| *step < sent.steps || !failed.contains(&change.object()));
-    (made.map(|(_, change)| change).collect(), failures)
+    (made.map(|(_, change)| change).filter(|change| !is_made_by_others(change, sent)).collect(), failures)
+}
+
+fn is_made_by_others(change: &Change, sent: &Sent) -> bool {
+    let target = match change.stage() {
+        Stage::CreateTopics | Stage::Partitions | Stage::DeleteTopics => {
+            Target::Topic(change.object().name())
+        }
+        Stage::DeleteCredentials => Target::User(change.object().name()),
+        _ => return false,
+    };
+    sent.made_by_others.contains(&target)
 }

@@ -64,6 +64,7 @@ pub async fn of(
     Ok(Intent {
         changes,
         source: Source::Computed,
+        wants_state: true,
         action: Some(format!("change {}", count_objects(&objects))),
         targets: Some(objects.iter().map(Object::name).collect()),
         ..Intent::default()

@@ -49,7 +49,10 @@ pub async fn add_expected_effects(
     let targets: Vec<ConfigTarget> = edits.iter().map(|(target, _)| target.clone()).collect();
     let mut routes: Vec<Route<'_>> = targets.iter().map(ConfigTarget::route).collect();
     routes.dedup();
-    client.catch_up(&routes).await;
+    // Log levels are not in the metadata log, and can be changed without a controller.
+    if !targets.iter().all(|target| matches!(target, ConfigTarget::BrokerLogger(_))) {
+        client.catch_up_to_change(&routes).await;
+    }
 
     let mut unknown = Vec::new();
     for ((target, edits), (_, configs)) in edits.iter().zip(describe(client, &targets).await?) {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget};
 use kr_client::undo::ConfigsBefore;
-use kr_kafka::configs::{TOPIC_KEYS, is_same_value, normal_form};
+use kr_kafka::configs::{Kind, TOPIC_KEYS, broker_key, is_same_value, normal_form, topic_key};
 use kr_kafka::secrets::{has_secret_url, is_harmless_config, is_password_config};
 use kr_wire::ids::NodeId;
 
@@ -100,7 +100,16 @@ impl KeyChange {
             (false, None) => true,
             // The current value is secret, so it is unknown whether it changes.
             _ if self.is_sensitive || self.reloads_file() => false,
-            _ => self.own_before == self.own_after || is_list && self.before == self.own_after,
+            _ => self.keeps_own_value() || is_list && self.before == self.own_after,
+        }
+    }
+
+    /// Returns true if the value on the resource stays the same. A broker reports the ratio `1` as `1.0`.
+    fn keeps_own_value(&self) -> bool {
+        let kind = topic_key(&self.key).or_else(|| broker_key(&self.key)).map(|key| key.kind);
+        match (kind, &self.own_before, &self.own_after) {
+            (Some(Kind::Double), Some(before), Some(after)) => is_same_value(before, after),
+            (_, before, after) => before == after,
         }
     }
 

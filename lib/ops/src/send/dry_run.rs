@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use kr_client::admin::AclOperation;
 use kr_client::{Client, Error, ErrorCode};
 
-use super::{Sent, Target, requests};
-use crate::change::{Change, GroupOffsets};
+use super::{Sent, Target, conflicts, requests};
+use crate::change::{Change, GroupOffsets, Intent};
 use crate::denied;
 use crate::error::OpsError;
 use crate::reassign::cancellation;
 
 /// Checks all steps against the present state, and changes nothing.
-pub async fn validate(client: &Client, changes: &[Change]) -> Result<Sent, OpsError> {
-    let mut sent = Sent { steps: changes.len(), ..Sent::default() };
-    for change in changes {
+pub async fn validate(client: &Client, intent: &Intent) -> Result<Sent, OpsError> {
+    let mut sent = Sent { steps: intent.changes.len(), ..Sent::default() };
+    for change in &intent.changes {
         match change {
             Change::DeleteTopics(topics) => {
                 let names: Vec<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
@@ -60,6 +60,7 @@ pub async fn validate(client: &Client, changes: &[Change]) -> Result<Sent, OpsEr
                 requests::send_or_validate(client, change, validate_only, &mut sent).await?
             }
         }
+        Box::pin(conflicts::settle(client, change, intent.wants_state, &mut sent)).await;
     }
     Ok(sent)
 }

@@ -3,8 +3,12 @@
 //!
 //! After a step with a failure, the later ones are not sent: an ACL is never removed unless the one that replaces it was
 //! added. Copies of records and changes of a schema registry have their own senders.
+//!
+//! A conflict with another run is settled by reading again, and the sender returns when the brokers show the changes.
 
+mod conflicts;
 mod dry_run;
+mod effect;
 mod moves;
 pub(crate) mod offsets;
 mod requests;
@@ -15,6 +19,7 @@ use kr_client::undo::{TopicBefore, UndoData};
 use kr_client::{Client, Route};
 
 pub use self::dry_run::validate;
+use self::effect::PendingChanges;
 pub use self::sent::{Sent, Target};
 use crate::change::{Change, Source};
 use crate::error::OpsError;
@@ -48,7 +53,9 @@ pub async fn send(
 
     let mut sent = Sent::default();
     let mut undo = UndoOfSteps { parts: Some(Vec::new()), is_plan };
+    let mut pending = PendingChanges::default();
     let mut has_moved = false;
+    effect::connect_before(client, &intent.changes).await;
     for change in &intent.changes {
         has_moved |= matches!(change, Change::MoveReplicas(_));
         if is_plan && has_moved {
@@ -67,16 +74,28 @@ pub async fn send(
         Box::pin(requests::send(client, change, options, &mut sent, observer)).await?;
         // The undo is derived again, now without the objects that have failed.
         undo.parts = undo.with_step(change, &sent, &deleted);
+        if !sent.failures.is_empty() {
+            if is_plan {
+                undo.record(observer);
+            }
+            Box::pin(conflicts::settle(client, change, intent.wants_state, &mut sent)).await;
+        }
+
+        sent.has_effect |= effect::has_effect(change, &sent);
+        pending.add(change, &sent);
         sent.steps += 1;
         if !sent.failures.is_empty() {
             break;
         }
     }
 
-    if is_plan {
-        wait_for_current_metadata(client).await;
+    if !pending.is_empty() {
+        undo.record(observer);
+        Box::pin(pending.wait(client, observer)).await;
     }
-    sent.undo = undo.into_data();
+    if sent.has_effect {
+        sent.undo = undo.to_data();
+    }
     Ok(sent)
 }
 
@@ -98,9 +117,16 @@ impl UndoOfSteps {
         Some(parts)
     }
 
+    /// Gives the journal the undo before a wait, which may be interrupted.
+    fn record(&self, observer: &mut dyn Observer) {
+        if let Some(data) = self.to_data() {
+            observer.notify(Event::Intent(data));
+        }
+    }
+
     /// Returns the form for the journal. A single part stands alone, unless it belongs to a plan.
-    fn into_data(self) -> Option<UndoData> {
-        let mut parts = self.parts?;
+    fn to_data(&self) -> Option<UndoData> {
+        let mut parts = self.parts.clone()?;
         if self.is_plan || parts.len() > 1 { Some(UndoData::Parts { parts }) } else { parts.pop() }
     }
 }

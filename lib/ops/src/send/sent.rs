@@ -59,6 +59,10 @@ pub struct Sent {
     pub expiries_ms: BTreeMap<Option<String>, i64>,
     /// Offsets that were read back, each with true if it has the new value.
     pub verified: BTreeMap<Target, bool>,
+    /// False if the steps have certainly changed nothing.
+    pub has_effect: bool,
+    /// Objects that someone else has brought into the wanted state first. They are neither made nor failures.
+    pub made_by_others: BTreeSet<Target>,
     /// Objects that failed, each with true if it is certainly unchanged.
     pub(super) failed: BTreeMap<Target, bool>,
 }
@@ -89,6 +93,12 @@ impl Sent {
             .extract_if(.., |(_, failure)| failure.code == Some(code.0))
             .map(|(target, _)| target)
             .collect()
+    }
+
+    /// Returns the objects that have failed with this error.
+    pub(super) fn failed_with(&self, code: ErrorCode) -> BTreeSet<Target> {
+        let failures = self.failures.iter().filter(|(_, failure)| failure.code == Some(code.0));
+        failures.map(|(target, _)| target.clone()).collect()
     }
 
     /// Records that an object with this name has failed.

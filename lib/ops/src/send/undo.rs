@@ -52,8 +52,8 @@ pub fn of(
             topics: deleted.iter().filter(|topic| has_topic(&topic.name)).cloned().collect(),
         },
         Change::AddPartitions(increases) => {
-            let partitions: BTreeMap<_, _> =
-                increases.iter().map(|more| (more.topic.clone(), more.before)).collect();
+            let made = increases.iter().filter(|more| has_topic(&more.topic));
+            let partitions: BTreeMap<_, _> = made.map(|more| (more.topic.clone(), more.before)).collect();
             UndoData::Irreversible { partitions, secrets: Vec::new() }
         }
         Change::SetConfigs(changes, _) => return Some(of_configs(changes, is_changed)),

@@ -166,7 +166,7 @@ async fn run(
     names.extend(args.topics.iter().cloned());
     let selection = TopicSelection::of(names, args.regex, args.prefix);
     let mut failures = Vec::new();
-    let topics = selection.find_existing(context, false, &mut failures).await?;
+    let topics = selection.find_to_change(context, false, &mut failures).await?;
     let changes = topics.into_iter().map(|topic| (ConfigTarget::Topic(topic.name), edits.clone())).collect();
     edit::run::<TopicConfigChangeRow>(changes, failures, &args.change, context).await
 }

@@ -138,7 +138,7 @@ async fn targets(
 
     let to = args.to.as_deref().unwrap_or("end");
     let target = Target::read(to, Timestamp::now())?;
-    let topics = args.topics.find_existing(context, args.include_internal, failures).await?;
+    let topics = args.topics.find_to_change(context, args.include_internal, failures).await?;
     for topic in &topics {
         check_internal(topic, args)?;
     }

@@ -1,0 +1,118 @@
+//! Tests of runs that want a state which another run has made first.
+
+use kr_test_support::fake::{FakeState, batch};
+use kr_wire::api::ApiKey;
+use kr_wire::compression::Codec;
+
+use super::{Fixture, Ran};
+
+/// Starts a cluster in which another run acts just before the request of this API with this number, counted from 1.
+fn racing(api: ApiKey, number: usize, other_run: fn(&mut FakeState)) -> Fixture {
+    let fixture = Fixture::with("");
+    let mut requests = 0;
+    fixture.cluster.script(move |seen, state| {
+        if seen.header.api_key == api as i16 {
+            requests += 1;
+            if requests == number {
+                other_run(state);
+            }
+        }
+        None
+    });
+    fixture
+}
+
+fn apply(fixture: &Fixture, topics: &str) -> Ran {
+    let file = fixture.home.path().join("topics.yaml");
+    std::fs::write(&file, topics).unwrap();
+    fixture.kr(&["apply", file.to_str().unwrap(), "--yes"])
+}
+
+fn assert_unchanged(fixture: &Fixture, ran: &Ran) {
+    assert_eq!(ran.code, 0, "{}", ran.page());
+    let undo = fixture.line("undo apply last --yes");
+    assert!(undo.stderr.contains("no change can be undone"), "{}", undo.page());
+}
+
+#[test]
+fn apply_accepts_the_same_change_before_its_validation_and_before_its_request() {
+    for number in [1, 2] {
+        let fixture = racing(ApiKey::CreateTopics, number, |state| state.add_topic("new", 2));
+        assert_unchanged(&fixture, &apply(&fixture, "[{name: new, partitions: 2}]"));
+
+        let fixture = racing(ApiKey::CreatePartitions, number, |state| state.grow_topic("orders", 5));
+        assert_unchanged(&fixture, &apply(&fixture, "[{name: orders, partitions: 5}]"));
+    }
+}
+
+#[test]
+fn apply_fails_if_another_run_creates_a_different_topic() {
+    for settings in [
+        "partitions: 3",
+        "partitions: 2, replication_factor: 1",
+        "partitions: 2, configs: {retention.ms: -1}",
+    ] {
+        let fixture = racing(ApiKey::CreateTopics, 2, |state| state.add_topic("new", 2));
+        let ran = apply(&fixture, &format!("[{{name: new, {settings}}}]"));
+        assert!(ran.code == 1 && ran.stderr.contains("run the command again"), "{}", ran.page());
+    }
+}
+
+#[test]
+fn undo_keeps_the_topic_of_the_other_run() {
+    let fixture = racing(ApiKey::CreateTopics, 2, |state| state.add_topic("theirs", 1));
+    let ran = apply(&fixture, "[{name: theirs, partitions: 1}, {name: ours, partitions: 1}]");
+    assert!(ran.code == 0 && !ran.stdout.contains("theirs"), "{}", ran.page());
+
+    assert_eq!(fixture.line("undo apply last --yes").code, 0);
+    assert!(fixture.has("theirs") && !fixture.has("ours"));
+}
+
+#[test]
+fn add_partitions_accepts_only_the_wanted_number() {
+    let grown = || racing(ApiKey::CreatePartitions, 1, |state| state.grow_topic("orders", 5));
+    let fixture = grown();
+    assert_unchanged(&fixture, &fixture.line("topic add-partitions orders 5 --yes"));
+    assert_eq!(grown().line("topic add-partitions orders 4 --yes").code, 1);
+}
+
+#[test]
+fn lost_deletion_succeeds_only_with_if_exists() {
+    for (api, line) in
+        [(ApiKey::DeleteTopics, "topic delete orders"), (ApiKey::DeleteGroups, "group delete billing")]
+    {
+        let start = || {
+            let fixture = racing(api, 1, |state| {
+                state.topics.clear();
+                state.groups.clear();
+            });
+            fixture.commit("billing", "orders", 0, 0);
+            fixture
+        };
+
+        let fixture = start();
+        assert_unchanged(&fixture, &fixture.line(&format!("{line} --if-exists --yes")));
+        assert_eq!(start().line(&format!("{line} --yes")).code, 1);
+    }
+}
+
+#[test]
+fn undo_skips_a_repeated_reset() {
+    let fixture = Fixture::with("");
+    fixture.cluster.state().partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
+    fixture.commit("billing", "orders", 0, 1);
+    for _ in 0..2 {
+        assert_eq!(fixture.line("offset reset billing --topic orders --to latest --yes").code, 0);
+    }
+
+    assert_eq!(fixture.line("undo apply last --yes").code, 0);
+    assert_eq!(fixture.cluster.state().groups["billing"].committed[&("orders".to_owned(), 0)], 1);
+}
+
+#[test]
+fn ratio_in_another_spelling_is_no_change() {
+    let fixture = Fixture::with("");
+    let configs = [("min.cleanable.dirty.ratio".to_owned(), "1.0".to_owned())].into();
+    fixture.cluster.state().topics.get_mut("orders").unwrap().configs = configs;
+    assert_unchanged(&fixture, &fixture.line("topic config set orders min.cleanable.dirty.ratio=1 --yes"));
+}

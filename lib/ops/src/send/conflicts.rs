@@ -1,0 +1,157 @@
+//! Settles the conflicts of a step with another run that wants the same state. The cluster rejects the later request, which
+//! is no failure if the state is the wanted one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, NewTopic};
+use kr_client::cluster_view::Topic;
+use kr_client::{Client, ErrorCode};
+use kr_kafka::configs::is_same_value;
+use kr_kafka::scram::ScramMechanism;
+use kr_wire::ids::NodeId;
+use tokio::time::{Instant, sleep};
+
+use super::{Sent, Target};
+use crate::change::{Change, PartitionIncrease};
+
+/// Maximum time until the broker in use shows the change of the other run.
+const SHOWN_WITHIN: Duration = Duration::from_secs(10);
+
+/// Pause between two checks.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Removes the failures of the objects that are as the step wants them. A number of partitions is always a wanted state.
+pub async fn settle(client: &Client, change: &Change, wants_state: bool, sent: &mut Sent) {
+    let conflict = match change {
+        Change::AddPartitions(_) => ErrorCode::INVALID_PARTITIONS,
+        _ if !wants_state => return,
+        Change::CreateTopics(_) => ErrorCode::TOPIC_ALREADY_EXISTS,
+        Change::DeleteTopics(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+        Change::DeleteGroups(_) => ErrorCode::GROUP_ID_NOT_FOUND,
+        Change::DeleteCredentials(_) => ErrorCode::RESOURCE_NOT_FOUND,
+        _ => return,
+    };
+    let rejected = sent.failed_with(conflict);
+    if rejected.is_empty() {
+        return;
+    }
+
+    let settled = match change {
+        Change::AddPartitions(increases) => grown(client, increases, &rejected).await,
+        Change::CreateTopics(topics) => created(client, topics, &rejected).await,
+        Change::DeleteCredentials(old) => without_credentials(client, old, rejected).await,
+        // The controller or the coordinator has reported the absence, so no read could be more recent.
+        _ => rejected,
+    };
+
+    sent.failures.retain(|(target, failure)| failure.code != Some(conflict.0) || !settled.contains(target));
+    sent.failed.extend(settled.iter().map(|target| (target.clone(), true)));
+    sent.made_by_others.extend(settled);
+    for (_, failure) in &mut sent.failures {
+        if failure.code == Some(ErrorCode::TOPIC_ALREADY_EXISTS.0) {
+            let hint = "it was created in the meantime, and its settings may differ; run the command again";
+            failure.hint = Some(hint.to_owned());
+        }
+    }
+}
+
+/// Returns the rejected topics that have the wanted partitions.
+async fn grown(
+    client: &Client,
+    increases: &[PartitionIncrease],
+    rejected: &BTreeSet<Target>,
+) -> BTreeSet<Target> {
+    let increases: Vec<_> =
+        increases.iter().filter(|more| rejected.contains(&Target::Topic(more.topic.clone()))).collect();
+    let found =
+        read_topics(client, increases.iter().map(|more| (more.topic.as_str(), more.after)).collect()).await;
+
+    let as_wanted = increases.into_iter().filter(|more| {
+        found.get(&more.topic).is_some_and(|topic| {
+            topic.partitions.len() == more.after && has_assignments(topic, more.before, &more.assignments)
+        })
+    });
+    as_wanted.map(|more| Target::Topic(more.topic.clone())).collect()
+}
+
+/// Returns the rejected topics that have the wanted partitions, replicas and configs.
+async fn created(client: &Client, topics: &[NewTopic], rejected: &BTreeSet<Target>) -> BTreeSet<Target> {
+    let mut topics: Vec<_> =
+        topics.iter().filter(|new| rejected.contains(&Target::Topic(new.name.clone()))).collect();
+    let found = read_topics(client, topics.iter().map(|new| (new.name.as_str(), 1)).collect()).await;
+    topics.retain(|new| found.get(&new.name).is_some_and(|topic| has_layout(topic, new)));
+
+    let configured = topics.iter().filter(|new| !new.configs.is_empty());
+    let targets: Vec<_> = configured.map(|new| ConfigTarget::Topic(new.name.clone())).collect();
+    let described = client.describe_all_configs(&targets, ConfigDetail::default()).await.unwrap_or_default();
+    let described = BTreeMap::from_iter(described);
+    topics.retain(|new| match described.get(&ConfigTarget::Topic(new.name.clone())) {
+        Some(Ok(configs)) => has_configs(configs, new),
+        _ => new.configs.is_empty(),
+    });
+
+    topics.into_iter().map(|new| Target::Topic(new.name.clone())).collect()
+}
+
+/// Reads topics until each has at least its number of partitions, or the time is over.
+async fn read_topics(client: &Client, least: BTreeMap<&str, usize>) -> BTreeMap<String, Topic> {
+    let names: Vec<&str> = least.keys().copied().collect();
+    let give_up = Instant::now() + client.patience(SHOWN_WITHIN);
+    loop {
+        let described = client.describe_topics(&names).await.unwrap_or_default();
+        let found: BTreeMap<String, Topic> =
+            described.into_iter().filter_map(|(name, topic)| Some((name, topic.ok()?))).collect();
+
+        let is_shown = least
+            .iter()
+            .all(|(name, count)| found.get(*name).is_some_and(|topic| topic.partitions.len() >= *count));
+        if is_shown || Instant::now() >= give_up {
+            return found;
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn has_layout(topic: &Topic, new: &NewTopic) -> bool {
+    let has_count = new.partitions.is_none_or(|count| usize::try_from(count) == Ok(topic.partitions.len()));
+    let has_factor = new.replication_factor.is_none_or(|factor| {
+        topic.partitions.iter().all(|partition| usize::try_from(factor) == Ok(partition.replicas.len()))
+    });
+    has_count && has_factor && has_assignments(topic, 0, &new.assignments)
+}
+
+/// Returns true if the partitions from `first` on have these replicas, or if none are specified.
+fn has_assignments(topic: &Topic, first: usize, assignments: &[Vec<NodeId>]) -> bool {
+    assignments.is_empty()
+        || topic.partitions.iter().skip(first).map(|partition| &partition.replicas).eq(assignments)
+}
+
+fn has_configs(configs: &[ConfigEntry], new: &NewTopic) -> bool {
+    let own: Vec<_> = configs.iter().filter(|config| config.source == ConfigSource::Topic).collect();
+    own.len() == new.configs.len()
+        && own.iter().all(|config| {
+            let values = config.value.as_ref().zip(new.configs.get(&config.name));
+            values.is_some_and(|(value, wanted)| is_same_value(value, wanted))
+        })
+}
+
+/// Returns the rejected users that have none of these credentials.
+async fn without_credentials(
+    client: &Client,
+    deleted: &[(String, ScramMechanism)],
+    mut rejected: BTreeSet<Target>,
+) -> BTreeSet<Target> {
+    client.catch_up_to_change(&[]).await;
+    let Ok(users) = client.describe_users(None).await else { return BTreeSet::new() };
+
+    for (user, credentials) in users {
+        let are_gone = credentials.is_ok_and(|all| {
+            all.iter().all(|credential| !deleted.contains(&(user.clone(), credential.mechanism)))
+        });
+        if !are_gone {
+            rejected.remove(&Target::User(user));
+        }
+    }
+    rejected
+}
