@@ -5,12 +5,11 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use kr_wire::messages::MetadataResponse;
 
-use crate::Client;
-use crate::error::Error;
+use crate::mutex::locked;
 use crate::options::{Address, Options};
 use crate::safety::Operation;
 
@@ -69,8 +68,9 @@ impl ExpectedCluster {
         Self { seen: Arc::default(), read_dev_ids: Some(read_ids), selected_dev: selected }
     }
 
-    fn seen(&self) -> MutexGuard<'_, SeenClusters> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Returns the cluster that an address led to at its latest check, if that was not the expected one.
+    pub(crate) fn other_at(&self, address: &Address) -> Option<OtherCluster> {
+        locked(&self.seen).others.get(address).cloned()
     }
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn check(
     address: &Address,
     metadata: &MetadataResponse,
 ) -> Result<(), Box<OtherCluster>> {
-    let mut seen = options.cluster.seen();
+    let mut seen = locked(&options.cluster.seen);
     seen.others.remove(address);
     let Some(found) = metadata.cluster_id.as_deref().filter(|id| !id.is_empty()) else { return Ok(()) };
     if seen.first.as_ref().is_some_and(|first| first.id == found) {
@@ -183,12 +183,3 @@ impl fmt::Display for OtherCluster {
 }
 
 impl std::error::Error for OtherCluster {}
-
-impl Client {
-    /// Fails if the address of a running broker has led to another cluster. Sends no request.
-    pub fn check_broker_addresses(&self) -> Result<(), Error> {
-        let mut others = self.options().cluster.seen().others.clone();
-        let other = self.view().brokers().find_map(|broker| others.remove(&broker.address));
-        other.map_or(Ok(()), |other| Err(Box::new(other).into()))
-    }
-}

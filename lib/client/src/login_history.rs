@@ -6,11 +6,13 @@
 use std::collections::VecDeque;
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout};
+
+use crate::mutex::locked;
 
 /// Number of servers that may reject a secret in a row. One or two may be misconfigured, or not know a new user yet.
 const MAX_REJECTIONS: usize = 3;
@@ -166,10 +168,6 @@ impl SecretHistory {
         outcomes.accepting.rotate_left(at + 1);
         outcomes.accepting.back().cloned()
     }
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::OnceCell;
@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use crate::BoxFuture;
 use crate::connection::Connection;
 use crate::error::Error;
+use crate::mutex::locked;
 use crate::options::{Address, Options};
 
 /// Purpose of a connection. A broker answers the requests of one connection in order, so slow requests (a fetch, a
@@ -147,11 +148,6 @@ impl Pool {
         }
         Arc::clone(slot)
     }
-}
-
-/// Locks a map, even after a panic of another thread: the maps are never left in an invalid state.
-pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

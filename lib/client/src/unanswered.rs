@@ -14,8 +14,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::Client;
 use crate::blocking::Dependency;
+use crate::mutex::locked;
 use crate::options::{Address, Tunnel};
-use crate::pool::locked;
 
 /// Time between two checks of a caller that waits for a broker to recover.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);

@@ -18,7 +18,7 @@ use crate::error::Error;
 use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
 use crate::options::{Address, Options};
 use crate::unanswered::Permit;
-use crate::{BoxFuture, expected_cluster, safety};
+use crate::{BoxFuture, Client, expected_cluster, safety};
 
 /// First version of DescribeCluster that controllers answer (KIP-919).
 const DESCRIBES_CONTROLLERS: i16 = 1;
@@ -122,5 +122,13 @@ impl Connection {
         let encode = |header: &RequestHeader| Ok(message::frame_request(header, body.clone()));
         let response = self.exchange_unchecked(R::KEY, version, wait, &encode, None).await?;
         decode::<R>(self.address(), version, response.body)
+    }
+}
+
+impl Client {
+    /// Fails if the address of a running broker has led to another cluster. Sends no request.
+    pub fn check_broker_addresses(&self) -> Result<(), Error> {
+        let other = self.view().brokers().find_map(|broker| self.options().cluster.other_at(&broker.address));
+        other.map_or(Ok(()), |other| Err(Box::new(other).into()))
     }
 }
