@@ -263,7 +263,6 @@ pub(crate) async fn start(
     started: Instant,
 ) -> Result<Cluster, UpError> {
     let file_shares = open_files::raise(hosts.len())?;
-    let disk = RealDisk::new(file_shares.data_files);
 
     // The state gets all its ports first, because the client files and the state file contain them.
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
@@ -286,7 +285,7 @@ pub(crate) async fn start(
     let site = Site {
         cluster_dir: cluster_dir.clone(),
         state: state.clone(),
-        disk,
+        disk: RealDisk::new(file_shares.data_files),
         flush: FlushPool::default(),
         syncs: syncs(&state),
         shares: file_shares,

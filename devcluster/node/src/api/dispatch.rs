@@ -12,16 +12,15 @@
 use std::net::IpAddr;
 
 use bytes::Bytes;
-use kr_wire::api::{self, ApiKey, ApiRow};
+use kr_wire::api::{self, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::header::RequestHeader;
 use kr_wire::items::{self, RejectedItem};
 use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::primitives::DecodeError;
-use kr_wire::produce::ProduceRequest;
 
 use super::body::Body;
-use super::handlers::{api_versions, envelope};
+use super::handlers::{api_versions, envelope, produce};
 use super::route::{Precheck, Route};
 use super::row::Row;
 use super::subjects::subjects;
@@ -88,11 +87,7 @@ impl Node {
 
         let is_logged_in =
             self.env.conns.get(conn).is_some_and(|state| matches!(state.stage, Stage::LoggedIn));
-        let Ok((header, length)) = RequestHeader::decode(frame) else { return false };
-        is_logged_in
-            && header.api_key == ApiKey::Produce as i16
-            && ProduceRequest::decode(header.api_version, &frame.slice(length..))
-                .is_ok_and(|request| broker.replicas.must_delay(self.quorum.image(), &request))
+        is_logged_in && produce::awaits_directory(self.quorum.image(), &broker.replicas, frame)
     }
 
     /// Reports a frame to the observer, checks the login, and passes it on as a request.

@@ -8,11 +8,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use kr_coordinator::Producer;
 use kr_kafka::acl::AclOperation;
 use kr_metadata::image::Image;
+use kr_wire::api::ApiKey;
 use kr_wire::batch::BatchHeader;
 use kr_wire::error_code::ErrorCode;
+use kr_wire::header::RequestHeader;
 use kr_wire::produce::ProduceRequest;
 
 use crate::access::Access;
@@ -54,6 +57,25 @@ pub(crate) fn handle(driver: &mut BrokerDriver<'_>, ctx: &Context, request: Prod
             append(view, replicas, ctx, &request, &refused.collect())
         }
     }
+}
+
+/// Returns true if a frame is a write to a partition whose directory cannot be created yet.
+pub(crate) fn awaits_directory(image: &Image, replicas: &Replicas, frame: &Bytes) -> bool {
+    let Ok((header, length)) = RequestHeader::decode(frame) else { return false };
+    if header.api_key != ApiKey::Produce as i16 {
+        return false;
+    }
+
+    let Ok(request) = ProduceRequest::decode(header.api_version, &frame.slice(length..)) else {
+        return false;
+    };
+    request.topics.iter().any(|topic| {
+        let keys = topic
+            .partitions
+            .iter()
+            .map(|partition| replicas.find_partition(image, &topic.topic, partition.index));
+        keys.flatten().any(|key| replicas.awaits_directory(key))
+    })
 }
 
 fn client(version: i16) -> TxnClient {

@@ -7,8 +7,6 @@ use std::path::{Path, PathBuf};
 
 use kr_log::layout::{self, DirState, FileKind};
 use kr_log::{Chore, DirEntry, LogError};
-use kr_metadata::Image;
-use kr_wire::produce::ProduceRequest;
 
 use super::checkpoints::LogName;
 use super::found::deletion_id;
@@ -31,23 +29,12 @@ impl Replicas {
     }
 
     /// Returns true if the directory of a removed log may still have the name that a partition needs for its first write.
-    pub(super) fn awaits_directory(&self, key: PartitionKey) -> bool {
+    pub(crate) fn awaits_directory(&self, key: PartitionKey) -> bool {
         self.is_removing_logs()
             && self.get(key).is_some_and(|partition| {
                 let is_unwritten = partition.log.end_offset().0 == 0;
                 is_unwritten && self.occupied_names.contains_key(&partition.topic.to_lowercase())
             })
-    }
-
-    /// Returns true if a request writes to a partition that [awaits its directory](Self::awaits_directory).
-    pub(crate) fn must_delay(&self, image: &Image, request: &ProduceRequest) -> bool {
-        request.topics.iter().any(|topic| {
-            let keys = topic
-                .partitions
-                .iter()
-                .map(|partition| self.find_partition(image, &topic.topic, partition.index));
-            keys.flatten().any(|key| self.awaits_directory(key))
-        })
     }
 }
 
