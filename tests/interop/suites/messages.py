@@ -11,6 +11,8 @@ import zipfile
 _NUMBERS = {
     "bool": ">?", "int8": ">b", "int16": ">h", "uint16": ">H", "int32": ">i", "uint32": ">I", "int64": ">q", "float64": ">d"
 }  # fmt: skip
+# The header of its response never has tagged fields.
+_API_VERSIONS = 18
 
 
 class Schemas:
@@ -65,7 +67,7 @@ class Schemas:
         schema = self._by_key[key]
         reader = _Reader(frame, schema, version)
         reader.number("int32")
-        if reader.flexible and key != 18:
+        if reader.flexible and key != _API_VERSIONS:
             reader.tags({})
         fields = reader.fields(schema["fields"])
         left = len(frame) - reader.bytes.tell()
@@ -83,10 +85,10 @@ class Schemas:
         return reader.fields(self._requests[key]["fields"])
 
     def encode_response(self, request, fields):
-        """The frame of the response to the frame `request`, which must not be ApiVersions."""
+        """The frame of the response to the frame `request`."""
         key, version, correlation_id = struct.unpack_from(">hhi", request)
         writer = _Writer(self._by_key[key], version)
-        header = struct.pack(">i", correlation_id) + (b"\0" if writer.flexible else b"")
+        header = struct.pack(">i", correlation_id) + (b"\0" if writer.flexible and key != _API_VERSIONS else b"")
         return header + writer.struct(self._by_key[key]["fields"], fields)
 
 

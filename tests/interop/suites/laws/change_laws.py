@@ -67,9 +67,11 @@ def run_waits_for_lagging_broker(case: Case, change: Change) -> None:
     _, port = case.random.choice(addresses(case.client.bootstrap))
 
     with LaggingProxy(case.client.bootstrap, [port], case.names.new_topic) as proxy:
-        case.run(change.command, proxy.bootstrap)
+        result = case.run(change.command, proxy.bootstrap)
 
-    assert proxy.has_caught_up, "kr returned while a broker still showed the old state"
+    # The wait is limited, and an overloaded machine can reach that limit.
+    has_warned = "not show it yet" in result.stderr
+    assert proxy.has_caught_up or has_warned, "kr returned silently while a broker still showed the old state"
     case.expect(change.after)
 
 

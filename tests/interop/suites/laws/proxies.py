@@ -81,7 +81,7 @@ class PausingProxy(Proxy):
 class LaggingProxy(Proxy):
     """Lets brokers repeat the metadata from before the first write, in which `unknown_topic` does not exist.
 
-    After the write, they catch up when they have given `OUTDATED_RESPONSES` responses that differ from the truth.
+    After a write or its validation, they catch up when they have given `OUTDATED_RESPONSES` responses that differ from the truth.
     """
 
     def __init__(self, bootstrap: str, lagging_ports: Collection[int], unknown_topic: str) -> None:
@@ -89,34 +89,47 @@ class LaggingProxy(Proxy):
         self._lagging_ports = lagging_ports
         self._unknown_topic = unknown_topic
         self._old_entries: dict[str, dict[str, Fields]] = {api: {} for api in METADATA_LISTS}
+        self._old_offset = 0
+        self._has_asked_controller = False
         self._has_written = False
         self._outdated_responses = 0
         self.has_caught_up = False
 
     async def on_request(self, request: bytes) -> None:
+        self._has_asked_controller |= _api(request) in WRITE_APIS
         self._has_written |= _is_write(request)
 
     async def on_response(self, broker_port: int, request: bytes, response: bytes) -> bytes:
         api = _api(request)
-        if api not in METADATA_LISTS:
+        if api not in ("ApiVersions", *METADATA_LISTS):
             return response
 
-        list_field, name_field = METADATA_LISTS[api]
-        fields = SCHEMAS.decode(*struct.unpack_from(">hh", request), response)
-        current = {entry[name_field]: entry for entry in fields[list_field]}
-        if not self._has_written:
-            self._old_entries[api] |= current
-
-        outdated = self._outdated_entries(request, current)
+        current = SCHEMAS.decode(*struct.unpack_from(">hh", request), response)
+        outdated = self._with_old_offset(current) if api == "ApiVersions" else self._with_old_entries(request, current)
         if broker_port not in self._lagging_ports or outdated == current:
             return response
         if self._outdated_responses == OUTDATED_RESPONSES:
             self.has_caught_up = True
             return response
 
-        if self._has_written:
+        if self._has_asked_controller:
             self._outdated_responses += 1
-        return bytes(SCHEMAS.encode_response(request, fields | {list_field: list(outdated.values())}))
+        return bytes(SCHEMAS.encode_response(request, outdated))
+
+    def _with_old_offset(self, versions: Fields) -> Fields:
+        # A broker reports the offset of the last metadata record that it has applied as this epoch.
+        offset = versions["FinalizedFeaturesEpoch"]
+        if not self._has_written:
+            self._old_offset = max(self._old_offset, offset)
+        return versions | {"FinalizedFeaturesEpoch": min(offset, self._old_offset)}
+
+    def _with_old_entries(self, request: bytes, response: Fields) -> Fields:
+        api = _api(request)
+        list_field, name_field = METADATA_LISTS[api]
+        current = {entry[name_field]: entry for entry in response[list_field]}
+        if not self._has_written:
+            self._old_entries[api] |= current
+        return response | {list_field: list(self._outdated_entries(request, current).values())}
 
     def _outdated_entries(self, request: bytes, current: dict[str, Fields]) -> dict[str, Fields]:
         api = _api(request)
