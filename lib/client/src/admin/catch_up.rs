@@ -27,8 +27,9 @@ const SEARCH_WITHIN: Duration = Duration::from_secs(4);
 /// The same before a change, which is better late than planned from outdated metadata.
 const SEARCH_BEFORE_CHANGE: Duration = Duration::from_secs(12);
 
-/// Interval between two requests.
-const ASK_EVERY: Duration = Duration::from_millis(10);
+/// First pause between two requests. It doubles up to [`PAUSE_MAX`], because a broker that is behind is often overloaded.
+pub(super) const PAUSE_MIN: Duration = Duration::from_millis(5);
+pub(super) const PAUSE_MAX: Duration = Duration::from_millis(200);
 
 /// State of the quorum as seen through a broker, with the metadata that this broker had applied at about that time.
 #[derive(Debug)]
@@ -151,8 +152,10 @@ impl Client {
 
     async fn wait_for_metadata(&self, route: Route<'_>, committed: Offset) -> Result<(), Error> {
         let is_behind = |applied: i64| applied.saturating_add(1) < committed.0;
+        let mut pause = PAUSE_MIN;
         while self.node_versions_now(route).await?.applied_offset().is_some_and(is_behind) {
-            sleep(ASK_EVERY).await;
+            sleep(pause).await;
+            pause = (pause * 2).min(PAUSE_MAX);
         }
         Ok(())
     }

@@ -14,6 +14,7 @@ use tokio::sync::OnceCell;
 use tokio::time::{sleep, timeout};
 
 use super::all_results;
+use super::catch_up::{PAUSE_MAX, PAUSE_MIN};
 use crate::cluster_view::Broker;
 use crate::error::{Error, ErrorClass};
 use crate::metadata_request::Topics;
@@ -26,10 +27,6 @@ const SHOWN_WITHIN: Duration = Duration::from_secs(10);
 
 /// Maximum time to wait for one response, so that a frozen broker delays a command only briefly.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
-
-/// First pause between two requests. It doubles up to [`PAUSE_MAX`].
-const PAUSE_MIN: Duration = Duration::from_millis(5);
-const PAUSE_MAX: Duration = Duration::from_millis(200);
 
 /// Metadata that the brokers should show.
 #[derive(Clone, Debug, Default)]
