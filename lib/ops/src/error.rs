@@ -7,6 +7,10 @@ use std::error::Error as StdError;
 use kr_client::ErrorClass;
 use kr_text::time::TimeError;
 
+/// Hint for a response that has not arrived. The client cannot tell if it would have.
+pub const SLOW_OR_BROKEN: &str =
+    "if the cluster is only slow, allow more time with --timeout; otherwise see `kr doctor`";
+
 /// Category of an error. It determines the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {

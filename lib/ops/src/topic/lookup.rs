@@ -6,9 +6,9 @@ use kr_client::admin::NewTopic;
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorCode, Route};
 use kr_kafka::profile::MetadataStore;
+use kr_kafka::topic_name;
 
-use crate::cluster::unconfirmed::SLOW_OR_BROKEN;
-use crate::error::{Kind, OpsError};
+use crate::error::{Kind, OpsError, SLOW_OR_BROKEN};
 
 /// Returns true if the error means that the topic does not exist.
 pub fn is_unknown(error: &Error) -> bool {
@@ -28,7 +28,9 @@ pub async fn confirm_absence(
     client: &Client,
     found: &mut [(String, Result<Topic, Error>)],
 ) -> Result<(), OpsError> {
-    let unknown = found.iter().filter(|(_, topic)| topic.as_ref().is_err_and(is_unknown));
+    let unknown = found
+        .iter()
+        .filter(|(name, topic)| topic.as_ref().is_err_and(is_unknown) && topic_name::check(name).is_ok());
     let unknown: Vec<String> = unknown.map(|(name, _)| name.clone()).collect();
     let Some(first) = unknown.first() else { return Ok(()) };
 
