@@ -4,7 +4,7 @@
 use kr_tests::sim::{self, Mode, Mutant, Plan, Report};
 
 /// Seeds of short runs that together have each kind of change. `.ci/run simulator` runs a thousand.
-const SEEDS: [u64; 5] = [9, 12, 16, 29, 30];
+const SEEDS: [u64; 6] = [2, 9, 12, 16, 29, 30];
 
 /// Number of seeds in [`Mode::Beyond`].
 const SEEDS_BEYOND: u64 = 1;

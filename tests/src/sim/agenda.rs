@@ -8,10 +8,20 @@ use kr_log::{Cleaning, DiskFile};
 use kr_node::{CleaningToken, FlushToken};
 
 use super::net::{ConnectionId, Way};
-use super::outages::Outage;
 
 /// Microseconds in a millisecond.
 pub const MS: u64 = 1000;
+
+/// Deliberate end of nodes. They start again soon.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outage {
+    /// One node performs a controlled shutdown.
+    StopOne,
+    /// All nodes shut down cleanly.
+    StopAll,
+    /// All processes are killed.
+    KillAll,
+}
 
 /// Scheduled event.
 #[derive(Debug)]

@@ -12,8 +12,8 @@ use kr_wire::batch::{Batch, Limit};
 use kr_wire::group_records::{GroupMetadataValue, GroupRecord, OffsetCommitValue};
 use kr_wire::ids::{Offset, TopicId};
 
-use super::clients::SCRATCH;
 use super::consumer_groups::{ConsumerGroup, PartitionOfTopic};
+use super::plan::SCRATCH;
 use super::streams_groups::{StreamsGroup, Task};
 
 /// Partition by topic name and index.

@@ -25,6 +25,7 @@ pub mod net;
 pub mod outages;
 pub mod plan;
 mod processes;
+mod reshaping;
 pub mod shape;
 pub mod share_groups;
 pub mod simulation;

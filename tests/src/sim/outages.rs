@@ -4,20 +4,9 @@
 
 use kr_node::Event;
 
-use super::agenda::{Item, MS};
+use super::agenda::{Item, MS, Outage};
 use super::processes::Death;
 use super::simulation::{Phase, Simulation};
-
-/// Deliberate end of nodes. They start again soon.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outage {
-    /// One node performs a controlled shutdown.
-    StopOne,
-    /// All nodes shut down cleanly.
-    StopAll,
-    /// All processes are killed.
-    KillAll,
-}
 
 impl Simulation {
     /// Ends nodes, unless that exceeds the guarantees of the cluster.

@@ -6,6 +6,9 @@ use super::agenda::MS;
 use super::chance::Chance;
 use super::mutant::Mutant;
 
+/// Name of the developer's topic, group and transactional id.
+pub const SCRATCH: &str = "scratch";
+
 /// Strength of the faults, which determines the invariants to check.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Mode {

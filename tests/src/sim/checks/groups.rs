@@ -5,8 +5,8 @@ use kr_node::Inspection;
 use kr_wire::ids::PartitionId;
 
 use super::Checks;
-use crate::sim::clients::SCRATCH;
 use crate::sim::groups::PartitionKey;
+use crate::sim::plan::SCRATCH;
 use crate::sim::transactions::LEDGER;
 
 /// Topic in which group coordinators store their state.

@@ -8,7 +8,7 @@ use kr_node::ReplicaView;
 use kr_wire::ids::Offset;
 
 use super::{Checks, PartitionName};
-use crate::sim::clients::SCRATCH;
+use crate::sim::plan::SCRATCH;
 
 /// Bounds that DeleteRecords requests set for log start offsets.
 #[derive(Debug, Default)]

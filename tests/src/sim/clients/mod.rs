@@ -33,7 +33,7 @@ pub use auditor::CommittedReader;
 pub use calls::{Calls, Outcome, strip};
 pub use committer::Committer;
 pub use consumer::Consumer;
-pub use developer::{Developer, SCRATCH};
+pub use developer::Developer;
 pub use member::{Member, VERSIONS};
 pub use operator::Operator;
 pub use producer::Producer;

@@ -17,10 +17,8 @@ use super::Context;
 use super::calls::{Calls, Outcome, Reply, any_broker};
 use crate::sim::agenda::{Item, MS};
 use crate::sim::checks::{Checks, PartitionName};
+use crate::sim::plan::SCRATCH;
 use steps::{Step, draw_topic_life};
-
-/// Name of the developer's topic, group and transactional id.
-pub const SCRATCH: &str = "scratch";
 
 const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 

@@ -18,12 +18,13 @@ use kr_wire::messages::{
 use kr_wire::produce::{ProducePartition, ProduceRequest, ProduceTopic};
 use kr_wire::topic_ref::TopicRef;
 
+use super::Attempt;
 use super::steps::Step;
-use super::{Attempt, SCRATCH};
 use crate::sim::clients::calls::{Body, Reply};
 use crate::sim::clients::{Context, admin, coordination};
 use crate::sim::groups::{NO_GENERATION, Tag};
 use crate::sim::machine::LOG_DIRS;
+use crate::sim::plan::SCRATCH;
 
 /// Timeout of requests and transactions.
 const TIMEOUT_MS: i32 = 1000;

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
+use crate::sim::agenda::Outage;
 use crate::sim::chance::Chance;
-use crate::sim::outages::Outage;
 
 /// Action on the developer's topic, group or transactional id, or on the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
