@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use kr_client::ErrorClass;
 use kr_client::versions::Feature;
-use kr_ops::cluster::unconfirmed::{SLOW_OR_BROKEN, no_controller_within};
+use kr_ops::cluster::unconfirmed::no_controller_within;
+use kr_ops::error::SLOW_OR_BROKEN;
 use tokio::time::timeout;
 
 use crate::commands::prelude::*;

@@ -13,7 +13,7 @@ use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::error::Kind;
+use crate::error::{Kind, SLOW_OR_BROKEN};
 use crate::report::Failure;
 
 /// Maximum time to wait for one broker.
@@ -26,10 +26,6 @@ const BEHIND: i64 = 1000;
 /// Number of the latest metadata records that a listing does not wait for. An idle broker of Apache Kafka learns up to
 /// 500 ms late that a record is committed.
 const IN_TRANSIT: i64 = 2;
-
-/// Hint for a response that has not arrived. The client cannot tell if it would have.
-pub const SLOW_OR_BROKEN: &str =
-    "if the cluster is only slow, allow more time with --timeout; otherwise see `kr doctor`";
 
 /// Reason why a broker has not answered.
 #[derive(Debug)]
