@@ -213,11 +213,7 @@ fn deleted_connector_is_restored_with_a_supplied_secret() {
     let project = Project::new();
     let before = project.config("archive");
     project.write("secret", SECRET);
-    project.expect(
-        "connect delete archive mirror --yes",
-        0,
-        "an undo cannot restore connector \"archive\"",
-    );
+    project.expect("connect delete archive mirror --yes", 0, "an undo cannot restore connector \"archive\"");
     let undo = format!("undo apply {}", project.run("journal -o name").stdout.trim());
 
     project.expect(&undo, 1, "archive:password=prompt:");

@@ -76,7 +76,8 @@ fn responses_cannot_affect_the_terminal() {
             test.cluster.twist(|seen, answer| match seen.header.api_key {
                 // Record batches have a checksum and are covered by other tests.
                 0 | 1 => Reply::Raw(answer),
-                _ if is_first_contact(seen) => Reply::Raw(answer),
+                // Only ApiVersions is spared, because all Metadata responses must have the same cluster id.
+                18 => Reply::Raw(answer),
                 _ => Reply::Raw(with_malicious_text(answer)),
             });
             let setting = Setting { is_terminal: true, ..TestRun::with_input() };
