@@ -88,3 +88,18 @@ class ApacheLaws(DevLaws):
     @classmethod
     def target(cls) -> ApacheCluster:
         return ApacheCluster("laws", NEWEST)
+
+
+@unittest.skipIf(SHORT, "only the full run has Apache Kafka")
+class TrimmedSegment(unittest.TestCase):
+    def test_time_finds_the_records_after_a_trimmed_segment(self) -> None:
+        with ApacheCluster("trimmed", NEWEST, nodes=(1,)) as cluster:
+            cluster.admin("topic", "create", "orders", "-C", "retention.ms=-1")
+            # The first record gets its own segment, because the next is more than segment.ms newer.
+            for age in ("30d", "2d", "1d"):
+                cluster.admin("produce", "orders", "-T", f"-{age}", stdin=age.encode())
+            cluster.admin("topic", "trim", "orders", "--to", "1", "--yes")
+
+            self.assertEqual(len(cluster.admin("consume", "orders", "-o", "-40d").stdout.split()), 2)
+            cluster.admin("topic", "trim", "orders", "--to", "-40d", "--yes")
+            self.assertEqual(len(cluster.admin("consume", "orders").stdout.split()), 2)

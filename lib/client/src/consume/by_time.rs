@@ -3,6 +3,9 @@
 //! The broker's search by time also finds aborted records and transaction markers. A marker has the time of its commit,
 //! which can be much later than the timestamps of the records after it. The broker cannot continue its search from
 //! there, so the log is read.
+//!
+//! Apache Kafka searches only the first segment with a matching timestamp. If a trim has deleted those records and the
+//! segment still exists, it reports that no record is that recent. The log is then read as well.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -13,7 +16,7 @@ use kr_wire::ids::Offset;
 
 use super::{Chunk, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
 use crate::Client;
-use crate::admin::TopicPartition;
+use crate::admin::{FoundOffset, OffsetSpec, TopicPartition};
 use crate::error::Error;
 
 /// Search for the first record of a partition with at least a timestamp.
@@ -26,7 +29,72 @@ pub(super) struct TimeSearch {
 /// Result of each search: `None` if no record is that recent.
 type RecordOffsets = BTreeMap<TopicPartition, Result<Option<Offset>, Error>>;
 
+/// Result of a lookup for each partition.
+pub(super) type FoundOffsets = BTreeMap<TopicPartition, Result<FoundOffset, Error>>;
+
 impl Client {
+    /// Like [`Client::offsets_now`], but also finds the records that a search by time misses after a trim.
+    pub async fn offsets_by_time(&self, partitions: &[(TopicPartition, OffsetSpec)]) -> FoundOffsets {
+        let isolation = IsolationLevel::ReadUncommitted;
+        let mut found = self.offsets_now(partitions, isolation).await;
+
+        let missed = Box::pin(self.missed_searches(partitions, &found, isolation)).await;
+        for (partition, record) in Box::pin(self.first_records_since(missed, isolation)).await {
+            let result = record.map(|offset| FoundOffset { offset, timestamp_ms: None, leader_epoch: None });
+            found.insert(partition, result);
+        }
+        found
+    }
+
+    /// Returns the searches that found nothing, although the highest timestamp of the partition matches. Brokers report
+    /// that since Kafka 3.0.
+    pub(super) async fn missed_searches(
+        &self,
+        partitions: &[(TopicPartition, OffsetSpec)],
+        found: &FoundOffsets,
+        isolation: IsolationLevel,
+    ) -> BTreeMap<TopicPartition, TimeSearch> {
+        let mut times = BTreeMap::new();
+        for (partition, spec) in partitions {
+            if let OffsetSpec::Timestamp(time_ms) = spec
+                && has_no_match(found, partition)
+            {
+                times.insert(partition.clone(), *time_ms);
+            }
+        }
+
+        let uncommitted = IsolationLevel::ReadUncommitted;
+        let newest = self.look_up_each(&times, |_| OffsetSpec::MaxTimestamp, uncommitted).await;
+        times.retain(|partition, time_ms| {
+            matches!(newest.get(partition), Some(Ok(newest)) if newest.timestamp_ms >= Some(*time_ms))
+        });
+
+        // The record may be newer than the first search, or belong to an open transaction.
+        let repeated = self.look_up_each(&times, OffsetSpec::Timestamp, uncommitted).await;
+        times.retain(|partition, _| has_no_match(&repeated, partition));
+
+        let starts = self.look_up_each(&times, |_| OffsetSpec::Earliest, isolation).await;
+        let ends = self.look_up_each(&times, |_| OffsetSpec::Latest, isolation).await;
+        let searches = times.into_iter().filter_map(|(partition, time_ms)| {
+            let offset_in = |found: &FoundOffsets| found.get(&partition)?.as_ref().ok()?.offset;
+            let offsets = offset_in(&starts)?..offset_in(&ends)?;
+            let is_trimmed = offsets.start > Offset::ZERO;
+            (is_trimmed && !offsets.is_empty()).then_some((partition, TimeSearch { time_ms, offsets }))
+        });
+        searches.collect()
+    }
+
+    async fn look_up_each(
+        &self,
+        times: &BTreeMap<TopicPartition, i64>,
+        spec: fn(i64) -> OffsetSpec,
+        isolation: IsolationLevel,
+    ) -> FoundOffsets {
+        let partitions: Vec<_> =
+            times.iter().map(|(partition, time_ms)| (partition.clone(), spec(*time_ms))).collect();
+        self.offsets_now(&partitions, isolation).await
+    }
+
     /// Returns the offsets of the first matching records that a reader with this isolation level receives.
     pub(super) async fn first_records_since(
         &self,
@@ -64,6 +132,10 @@ impl Client {
         }
         found
     }
+}
+
+fn has_no_match(found: &FoundOffsets, partition: &TopicPartition) -> bool {
+    matches!(found.get(partition), Some(Ok(FoundOffset { offset: None, .. })))
 }
 
 /// Reads each partition up to its first matching record, and adds its offset or the error of the partition to `found`.

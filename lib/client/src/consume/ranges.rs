@@ -7,7 +7,7 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
 use super::ReadNotice;
-use super::by_time::TimeSearch;
+use super::by_time::{FoundOffsets, TimeSearch};
 use crate::Client;
 use crate::admin::{FoundOffset, OffsetSpec, RetryLimit, TopicPartition};
 use crate::error::Error;
@@ -89,8 +89,6 @@ impl LocatedRange {
     }
 }
 
-type FoundOffsets = BTreeMap<TopicPartition, Result<FoundOffset, Error>>;
-
 /// Position to look up for a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Lookup {
@@ -103,6 +101,14 @@ enum Lookup {
 }
 
 impl Lookup {
+    /// Returns the position to request for each plan that needs it.
+    fn specs(self, plans: &[&ReadPlan], isolation: IsolationLevel) -> Vec<(TopicPartition, OffsetSpec)> {
+        plans
+            .iter()
+            .filter_map(|plan| Some((plan.topic_partition.clone(), self.spec(plan, isolation)?)))
+            .collect()
+    }
+
     /// Returns the position to request, or `None` if the plan does not need it.
     fn spec(self, plan: &ReadPlan, isolation: IsolationLevel) -> Option<OffsetSpec> {
         match (self, plan.start, plan.stop) {
@@ -222,7 +228,8 @@ impl Client {
     ) -> FoundOffsets {
         let mut found = self.look_up_for(lookup, plans.to_vec(), isolation, limit).await;
 
-        let mut searches = BTreeMap::new();
+        let mut searches =
+            Box::pin(self.missed_searches(&lookup.specs(plans, isolation), &found, isolation)).await;
         for plan in plans {
             if let Some(OffsetSpec::Timestamp(time_ms)) = lookup.spec(plan, isolation)
                 && let Some(first) = offset_in(&found, plan)
@@ -255,8 +262,7 @@ impl Client {
         isolation: IsolationLevel,
         limit: RetryLimit,
     ) -> FoundOffsets {
-        let wanted = |plan: &ReadPlan| Some((plan.topic_partition.clone(), lookup.spec(plan, isolation)?));
-        let partitions: Vec<_> = plans.into_iter().filter_map(wanted).collect();
+        let partitions = lookup.specs(&plans, isolation);
         let isolation =
             if lookup == Lookup::HighWatermark { IsolationLevel::ReadUncommitted } else { isolation };
         match limit {

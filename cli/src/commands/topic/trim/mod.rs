@@ -206,7 +206,7 @@ async fn preview(
             _ => None,
         })
         .collect();
-    let offsets_by_time = client.offsets_now(&times, kr_wire::fetch::IsolationLevel::ReadUncommitted).await;
+    let offsets_by_time = client.offsets_by_time(&times).await;
 
     let mut rows = Vec::new();
     for (topic_partition, target) in targets {

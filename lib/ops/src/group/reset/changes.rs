@@ -68,7 +68,7 @@ pub async fn at_time(
     let wanted: Vec<(TopicPartition, OffsetSpec)> =
         partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Timestamp(ms))).collect();
     let mut failures = Vec::new();
-    let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
+    let found = client.offsets_by_time(&wanted).await;
     let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
     let found = successes(found, &mut failures).into_iter();
     (found.map(|(partition, found)| (partition, position(found))).collect(), failures)
