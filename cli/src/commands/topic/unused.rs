@@ -31,7 +31,7 @@ pub(super) async fn select(
     };
 
     for (verdict, reason) in [
-        (Verdict::Read, "has no write in that time, but offsets of a group"),
+        (Verdict::Read, "has offsets of a group"),
         (Verdict::UsedByConnector, "is used by a connector"),
         (Verdict::Table, "is compacted, so applications may need it at their start"),
         (Verdict::Emptied, "may have had records in that time, which are deleted by now"),

@@ -72,7 +72,8 @@ pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<Stri
             let has_action = line.rest.iter().any(|word| ACTIONS.contains(&word.as_str()));
             line.path == [*command] && has_flag_for_verb && has_action
         })?;
-    Some(format!("put the options of Kafka's script after `kr kafka-{script}`, or see `kr {command} --help`"))
+    let script = format!("kafka-{script}");
+    Some(format!("put the options of Kafka's script after `kr {script}`, or see `kr {command} --help`"))
 }
 
 /// Returns the flags of a script with their equivalents.

@@ -59,7 +59,9 @@ pub fn check_cluster(entry: &JournalEntry, here: Option<String>) -> Result<(), O
                 Some(name) => format!("select its context: {}", shell::option("--context", name)),
                 None => format!("it was made with -b {}", entry.begun.bootstrap.join(",")),
             };
-            Err(OpsError::new(Kind::Refused, message).hint(hint))
+            Err(OpsError::new(Kind::Refused, message)
+                .hint(hint)
+                .hint("to undo a change of this cluster instead, find its id with `kr journal`"))
         }
         _ => Ok(()),
     }
