@@ -1788,7 +1788,7 @@ module completions {
     --size                    # Also show the size on disk, of the leaders and of all replicas
     --count                   # Also show the number of offsets, an upper limit for the number of records
     --usage                   # Also show the last write, and the groups that read each topic
-    --unused: string          # Only show topics without a sign of use: no write in this time, such as 30d, and no group
+    --unused: string          # Only show topics without a sign of use: no write in this time, such as 30d, no group and no connector
     --overrides               # Only show topics with config overrides, and list these
     --under-replicated        # Only show topics or partitions with replicas missing from the ISR
     --under-min-isr           # Only show topics or partitions with fewer in-sync replicas than min.insync.replicas
@@ -3028,6 +3028,7 @@ module completions {
     --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
     --to: string              # Position to start at: earliest, latest, OFFSET, TIME, -DURATION
     --type: string@"nu-complete kr group create group_type" # Type of the group that will use the offsets
+    --if-not-exists           # Succeed if the group already exists, and leave its offsets unchanged
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr group create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -10717,6 +10718,7 @@ module completions {
   # Undo a change
   export extern "kr undo apply" [
     --unsafe                  # Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
+    --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr undo apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
