@@ -290,6 +290,13 @@ impl Log {
         if self.epochs.truncate_from_start(self.start) || cut {
             self.epochs_file.changed();
         }
+
+        // The file lacks the epochs of records that were deleted before a flush. With an outdated last epoch, a follower
+        // would go back to the end of that epoch.
+        let is_last_epoch_unknown = self.size_bytes() == 0 && self.recovery_point < self.end;
+        if is_last_epoch_unknown && self.epochs.clear() {
+            self.epochs_file.changed();
+        }
         self.find_forgotten_epochs()
     }
 

@@ -322,6 +322,19 @@ fn log_that_has_lost_all_records_restarts_at_its_start_checkpoint() {
 }
 
 #[test]
+fn emptied_log_keeps_its_last_epoch_only_if_that_was_flushed() {
+    for (recovery_point, expected) in [(3, None), (9, Some(LeaderEpoch(1)))] {
+        let disk = MemDisk::new(0);
+        open(&disk, small()).truncate_fully_and_start_at(Offset(9)).unwrap();
+        disk.put(&Path::new(DIR).join("leader-epoch-checkpoint"), b"0\n1\n1 0\n", false).unwrap();
+
+        let (log, _) =
+            Log::open(OpenLog { recovery_point: Offset(recovery_point), ..options(&disk, small()) }).unwrap();
+        assert_eq!(log.epochs().latest(), expected);
+    }
+}
+
+#[test]
 fn late_flush_of_a_deleted_log_writes_no_epochs_for_its_successor() {
     let disk = MemDisk::new(0);
     let mut deleted = open(&disk, small());
