@@ -265,5 +265,6 @@ impl Simulation {
             }
             self.resume(id);
         }
+        self.finish_stopping_all();
     }
 }

@@ -37,6 +37,15 @@ impl Simulation {
         }
     }
 
+    /// Stops the nodes that still wait for a controller, although the others are down. They would extend the outage by
+    /// their timeout of 30 s.
+    pub(super) fn finish_stopping_all(&mut self) {
+        if self.is_restarting_all {
+            let ids: Vec<i32> = self.machines.keys().copied().collect();
+            ids.into_iter().for_each(|id| self.feed(id, Event::Shutdown));
+        }
+    }
+
     /// Schedules the start of all nodes once the last one has ended.
     pub(super) fn end_outage_if_all_are_down(&mut self) {
         if !self.is_restarting_all || self.machines.values().any(|machine| machine.node.is_some()) {
