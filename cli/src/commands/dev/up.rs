@@ -168,6 +168,8 @@ async fn run_in_foreground(
 
     let announced = announce(ready, args, context).await;
     let Some(cluster) = cluster else { return announced };
+    // If the reader has ended, the announcement is still in the buffer, and nobody knows of the cluster.
+    let announced = announced.and_then(|exit| context.io.flush().map(|()| exit));
     if announced.is_err() {
         abandon(&cluster, launch, context).await?;
         return announced;
