@@ -72,8 +72,10 @@ pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<Stri
             let has_action = line.rest.iter().any(|word| ACTIONS.contains(&word.as_str()));
             line.path == [*command] && has_flag_for_verb && has_action
         })?;
-    let script = format!("kafka-{script}");
-    Some(format!("put the options of Kafka's script after `kr {script}`, or see `kr {command} --help`"))
+
+    let action = line.rest.iter().find(|word| ACTIONS.contains(&word.as_str()));
+    let start = action.map_or(format!("kafka-{script}"), |action| format!("kafka-{script} {action}"));
+    Some(format!("put the options of Kafka's script after `kr {start}`, or see `kr {command} --help`"))
 }
 
 /// Returns the flags of a script with their equivalents.

@@ -4,7 +4,7 @@ use super::*;
 
 /// Each line has a guess and its translation, or else its hints.
 const GUESSES: &str = r"
-topics --bootstrap-server a:1 --list => put the options of Kafka's script after `kr kafka-topics`, or see `kr topic --help`
+topics --bootstrap-server a:1 --list => put the options of Kafka's script after `kr kafka-topics --list`, or see `kr topic --help`
 topic delete t --unavailable-partitions => for --unavailable-partitions, use `kr topic list --offline`
 group reset g -t t --shift-by 2 => group reset g -t t --to +2
 metadata-quorum --bootstrap-server a:1 describe --replication => quorum replication --bootstrap-server a:1
