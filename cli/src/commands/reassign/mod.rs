@@ -4,6 +4,7 @@ mod cancel;
 mod files;
 mod move_row;
 mod plan;
+mod plan_view;
 pub(super) mod run;
 mod show;
 mod status;

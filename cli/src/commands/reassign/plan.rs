@@ -3,14 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use kr_ops::reassign::cost::CostSummary;
-use kr_ops::reassign::plan::{self, Move, PlanCluster, PlanError, cost, write_file};
+use kr_ops::reassign::plan::{self, Move, PlanCluster, PlanError, write_file};
 use kr_ops::reassign::plan_cluster;
 use kr_text::shell::operand;
 use kr_text::size::{human_bytes, parse_bytes};
 
 use super::files;
-use super::move_row::{MoveRow, write_moves};
+use super::plan_view::PlanView;
 use crate::change::reassignment::BalanceArg;
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
@@ -88,7 +87,7 @@ pub enum PlanCommand {
     /// Balance preferred leaders; moves no data
     ///
     /// Only the order of the replicas changes. Save the plan with --out, and execute it with
-    /// `kr reassign run`. Then `kr partition leaders elect` makes the preferred replicas the leaders.
+    /// `kr reassign run`, which also elects the new leaders.
     #[command(after_help = EXAMPLES)]
     Leaders {
         #[command(flatten)]
@@ -159,46 +158,6 @@ impl PlanCommand {
     }
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
-struct PlanView {
-    /// `drain`, `add`, `rebalance`, `set-rf`, `racks` or `leaders`.
-    strategy: &'static str,
-    moves: Vec<MoveRow>,
-    cost: CostSummary,
-    /// Estimated time with the given throttle, for the busiest broker.
-    seconds_at_throttle: Option<u64>,
-    /// File that the plan was written to.
-    file: Option<String>,
-}
-
-impl Item for PlanView {
-    const KIND: &'static str = "kr.reassign.plan/v1";
-
-    fn write(items: &[Self], page: &mut Page) {
-        page.csv_rows(items.iter().flat_map(|plan| &plan.moves));
-        for plan in items {
-            write_moves(&plan.moves, page);
-            if plan.moves.is_empty() {
-                continue;
-            }
-            page.gap();
-            page.line(&plan.cost.line());
-            for line in plan.cost.lines() {
-                page.line(&line);
-            }
-            if let Some(seconds) = plan.seconds_at_throttle {
-                page.line(&format!("takes at least {seconds} s with this throttle"));
-            }
-        }
-    }
-
-    fn name(&self) -> String {
-        self.strategy.to_owned()
-    }
-}
-
-published!(PlanView, "reassign plan");
-
 /// Runs `kr reassign plan`: creates the plan, prints it with its cost, and saves it if `--out` is given.
 pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, CliError> {
     let options = command.options();
@@ -233,14 +192,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
         }
     }
 
-    let costs = CostSummary::from(&cost(&moves));
-    let view = PlanView {
-        strategy: command.name(),
-        moves: moves.iter().map(MoveRow::from).collect(),
-        seconds_at_throttle: options.throttle.and_then(|rate| costs.seconds_at(rate)),
-        cost: costs,
-        file: options.out.clone(),
-    };
+    let view = PlanView::new(command.name(), &plan_cluster, &moves, options.throttle, options.out.clone());
     let exit = context.show(&Report { failures, ..Report::of(vec![view]) })?;
     if !moves.is_empty() {
         match &options.out {
