@@ -72,11 +72,11 @@ class AdminSuite:
         self.assertNotIn("panicked", output)
         return output
 
-    def has(self, what, *words):
-        """Returns true if the cluster has the feature. Otherwise checks that this command of `kr` is refused."""
+    def has(self, what, *words, code=1):
+        """Returns true if the cluster has the feature. Otherwise checks that this command of `kr` exits with `code`."""
         if what not in self.lacks:
             return True
-        self.refused(1, self.lacks[what], *words)
+        self.refused(code, self.lacks[what], *words)
         return False
 
     def tool(self, name, *words, **options):

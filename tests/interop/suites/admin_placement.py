@@ -111,7 +111,7 @@ class PlacementTests:
 
     def test_preferred_leaders_are_elected(self):
         self.assign("led", (1, 2, 3), (1, 3, 2))
-        self.kr("reassign", "run", self.plan("led", [2, 1, 3], [3, 1, 2]), "--yes", "--interval", "100ms")
+        self.kr("reassign", "run", self.plan("led", [2, 1, 3], [3, 1, 2]), "--yes", "--no-wait")
         self.leaders("led", {0: 1, 1: 1})
         self.refused(2, "--preferred", "partition", "leaders", "elect", "-t", "led")
         self.kr("partition", "leaders", "elect", "--preferred", "led-0", "--dry-run")
@@ -185,7 +185,7 @@ class PlacementTests:
         self.assertEqual(3, found.returncode, found.stdout.decode())
         self.assertNotEqual([], json.loads(found.stdout)["items"])
         self.kr("partition", "leaders", "elect", "--unclean", "orphaned-0", "--dry-run")
-        if self.has("unregister", "broker", "unregister", 3, "--yes"):
+        if self.has("unregister", "broker", "unregister", 3, "--yes", code=6):
             self.refused(6, "--yes", "broker", "unregister", 3)
             self.kr("broker", "unregister", 3, "--yes")
             registered = lambda: {row["id"] for row in self.items("broker", "list") if row["address"]}

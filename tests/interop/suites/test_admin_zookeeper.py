@@ -17,7 +17,7 @@ class ZookeeperSuite(AllTests, unittest.TestCase):
         "tokens": "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED",
         "quorum": "ZooKeeper",
         "features": "(?i)ZooKeeper|feature",
-        "unregister": "UnregisterBroker",
+        "unregister": "the cluster uses ZooKeeper",
         "client-metrics": "(?i)client.metrics|resource",
         "group-configs": "(?i)resource|group",
         "share-groups": "(?i)share",
