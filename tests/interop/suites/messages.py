@@ -15,6 +15,10 @@ _NUMBERS = {
 _API_VERSIONS = 18
 
 
+class Encoded(bytes):
+    """A field or a list element that the caller has encoded, which is faster for huge messages."""
+
+
 class Schemas:
     """The schemas of requests and responses in one jar, by API key."""
 
@@ -205,6 +209,8 @@ class _Writer(_Message):
         return written + self.varint(len(tagged)) + tags
 
     def value(self, field, value):
+        if isinstance(value, Encoded):
+            return value
         kind = field["type"]
         if kind.startswith("[]"):
             if value is None:
