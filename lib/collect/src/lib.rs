@@ -8,6 +8,7 @@ mod history;
 mod nodes;
 mod offered;
 mod readiness;
+mod throttles;
 mod transactions;
 mod watch;
 mod zookeeper;
@@ -20,5 +21,6 @@ pub use groups::{
 pub use history::history;
 pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};
 pub use readiness::{added_replicas, is_isr_full, is_quorum_full};
+pub use throttles::ThrottleWatch;
 pub use transactions::{Survey, blocking_transactions};
 pub use watch::GroupSurvey;

@@ -17,7 +17,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::{CertificateReader, offered, zookeeper};
+use crate::{CertificateReader, ThrottleWatch, offered, zookeeper};
 
 /// Maximum time to wait for a node that may be down.
 pub(crate) const NODE_WAIT: Duration = Duration::from_secs(2);
@@ -51,6 +51,8 @@ pub struct NodeRequest {
     pub is_quorum_lost: bool,
     /// Some topics that lack replicas.
     pub lagging_topics: Vec<String>,
+    /// Measurements of the throttles of these topics, if the request is repeated.
+    pub throttles: Option<ThrottleWatch>,
     /// Any topic. A request for its configs shows whether ZooKeeper answers.
     pub sample_topic: Option<String>,
 }
@@ -79,6 +81,7 @@ impl NodeRequest {
             quorum: facts.quorum.clone(),
             is_quorum_lost: facts.is_quorum_lost(),
             lagging_topics: lagging.take(Self::TOPICS_MAX).map(|topic| topic.name.clone()).collect(),
+            throttles: None,
             sample_topic: facts.topics.first().map(|topic| topic.name.clone()),
         }
     }
@@ -121,6 +124,9 @@ impl NodeRequest {
             .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))
             .collect();
         self.add_throttled_replicas(client, &mut facts).await;
+        if let Some(watch) = self.throttles.as_ref().filter(|_| !self.is_quorum_lost) {
+            facts.throttle_shortfall = Box::pin(watch.poll(client, &facts)).await;
+        }
 
         let mut errors: Vec<_> =
             config_errors.into_iter().map(|(target, error)| (Data::BrokerConfigs, target, error)).collect();
@@ -128,6 +134,9 @@ impl NodeRequest {
             errors.push((Data::Certificates, format!("certificate of broker {broker}"), error));
         }
         for (broker, dirs) in dirs {
+            if dirs.as_deref().is_ok_and(LogDir::are_cordoned) {
+                facts.cordoned.insert(broker);
+            }
             match dirs {
                 Ok(dirs) => drop(facts.log_dirs.insert(broker, dirs.into_iter().map(disk).collect())),
                 Err(error) => errors.push((Data::LogDirs, format!("directories of broker {broker}"), error)),

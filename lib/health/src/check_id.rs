@@ -20,6 +20,7 @@ kr_text::named_enum! {
         ReplicaSkew = "P12",
         ReplicasOnUnknownBroker = "P13",
         UnevenReplicas = "P14",
+        TopicSkew = "P15",
 
         FencedBroker = "B01",
         UnreachableBroker = "B02",
@@ -57,6 +58,7 @@ kr_text::named_enum! {
         StuckRebalance = "A05",
         HangingTransaction = "A06",
         IdleTransaction = "A07",
+        ThrottledMove = "A08",
 
         StuckGroup = "G01",
         SlowGroup = "G02",

@@ -75,6 +75,8 @@ kr_text::named_enum! {
         IdleConnector = "idle-connector",
         /// Brokers do not answer the requests that need ZooKeeper.
         ZooKeeperDown = "zookeeper-down",
+        /// The throttle of a reassignment is too low for the writes.
+        ThrottledMove = "throttled-move",
     }
     /// Returns the name in output.
     pub fn name;
@@ -112,9 +114,8 @@ impl CauseKind {
             | StoppedGroup | SlowGroup => Family::Group,
             FailedConnector | IdleConnector => Family::Connector,
             DiskFailed | DiskFull | ControllerDiskLost | ControllerDown | NoOffsetsTopic | NoLeader
-            | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate | ZooKeeperDown => {
-                Family::Other
-            }
+            | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate | ZooKeeperDown
+            | ThrottledMove => Family::Other,
         }
     }
 

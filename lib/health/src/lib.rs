@@ -27,6 +27,8 @@ mod remedy;
 mod stop;
 mod symptoms;
 mod target;
+mod throttle_history;
+mod throttle_shortfall;
 mod transaction;
 
 pub use cause::{Cause, Effects, Scope, Subject};
@@ -51,4 +53,6 @@ pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER};
 pub use remedy::{Proposal, Remedy};
 pub use stop::StopEffect;
 pub use target::Target;
+pub use throttle_history::{ReplicaBytes, ThrottleHistory};
+pub use throttle_shortfall::ThrottleShortfall;
 pub use transaction::BlockingTransaction;

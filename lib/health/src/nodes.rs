@@ -8,6 +8,7 @@ use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::data::Data;
+use crate::throttle_shortfall::ThrottleShortfall;
 
 /// State of a node's process, as seen from this machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -148,6 +149,12 @@ pub struct NodeFacts {
     /// Throttled leaders of the same topics.
     #[serde(skip)]
     pub throttled_leaders: BTreeMap<String, String>,
+    /// Throttle that keeps a reassignment from finishing.
+    #[serde(skip)]
+    pub throttle_shortfall: Option<ThrottleShortfall>,
+    /// Brokers whose log directories are all cordoned.
+    #[serde(skip)]
+    pub cordoned: BTreeSet<NodeId>,
     /// Brokers at whose address another one answers, with the error.
     #[serde(skip)]
     pub misrouted: BTreeMap<NodeId, String>,

@@ -8,16 +8,18 @@ use crate::facts::Facts;
 use crate::problems::{
     blocked_group, connectors, expiring_certificate, expiring_records, failed_disk, full_disk,
     hanging_transaction, lost_records, lost_zookeeper, rebalance_loop, slow_group, stopped_group,
-    stuck_group, stuck_rebalance,
+    stuck_group, stuck_rebalance, throttled_move,
 };
 pub use crate::symptoms::check::{Check, Finding};
-use crate::symptoms::{activity, brokers, groups, partitions, quorum, settings};
+use crate::symptoms::{activity, brokers, groups, partitions, quorum, settings, topic_skew};
 
 /// Checks that are declared with their problem.
 const OF_PROBLEMS: &[Check] = &[
     stuck_rebalance::CHECK,
     hanging_transaction::HANGING,
     hanging_transaction::DOUBTFUL,
+    throttled_move::CHECK,
+    topic_skew::CHECK,
     failed_disk::CHECK,
     full_disk::FULL,
     full_disk::FILLING,

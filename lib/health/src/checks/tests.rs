@@ -141,6 +141,14 @@ fn many(facts: &mut Facts, replicas: &[i32]) {
     orders(facts).partitions = (0..60).map(|id| partition(id, replicas)).collect();
 }
 
+/// Returns a cluster in which brokers 2 and 3 share a rack, and broker 3 has no replica of `orders`.
+pub(crate) fn skewed_topic() -> Facts {
+    let mut facts = healthy();
+    facts.brokers[2].rack = facts.brokers[1].rack.clone();
+    orders(&mut facts).partitions = (0..12).map(|id| partition(id, &[1, 2])).collect();
+    facts
+}
+
 pub(crate) const CASES: &[Case] = &[
     ("P01", |f| {
         orders(f).partitions[0].leader = None;
@@ -163,6 +171,7 @@ pub(crate) const CASES: &[Case] = &[
     ("P12", |f| many(f, &[1])),
     ("P13", |f| orders(f).partitions[0] = partition(0, &[1, 2, 9])),
     ("P14", |f| orders(f).partitions[0] = partition(0, &[1, 2])),
+    ("P15", |f| *f = skewed_topic()),
     ("B01", |f| f.brokers[2].is_fenced = Some(true)),
     ("B02", |f| {
         f.unreachable.insert(NodeId(3), "connection refused".to_owned());
@@ -260,6 +269,7 @@ pub(crate) const CASES: &[Case] = &[
     ("Q10", |f| f.nodes.waits_for_zookeeper = Some(NodeId(1))),
     ("A06", |f| f.transactions.push(transaction(None))),
     ("A07", |f| f.transactions.push(transaction(Some("transactional ids may be missing")))),
+    ("A08", |f| *f = crate::throttle_history::tests::falling_behind()),
 ];
 
 pub(crate) fn view(leader: i32, voters: &[i32]) -> QuorumView {

@@ -23,7 +23,7 @@ use crate::partition::BrokerState;
 use crate::problems::{
     absent_broker, connectors, expiring_certificate, failed_disk, flapping_broker, full_disk,
     hanging_transaction, lost_quorum, lost_voter, lost_zookeeper, no_answer, no_offsets_topic, split_quorum,
-    unclean_election, unsteady_controller,
+    throttled_move, unclean_election, unsteady_controller,
 };
 
 /// Returns the causes of a cluster's problems, the most urgent first.
@@ -59,6 +59,7 @@ fn run_rules(facts: &Facts) -> Vec<Cause> {
     causes.extend(connectors::find(facts));
     groups::add(facts, &mut causes);
 
+    causes.extend(throttled_move::find(facts));
     causes.extend(flapping_broker::find(facts));
     causes.extend(expiring_certificate::find(facts));
     causes.extend(unclean_election::find(facts));

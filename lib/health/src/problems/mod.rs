@@ -25,6 +25,7 @@ pub(crate) mod stopped_group;
 pub(crate) mod stuck_group;
 pub(crate) mod stuck_rebalance;
 pub(crate) mod throttle;
+pub(crate) mod throttled_move;
 pub(crate) mod unclean_election;
 pub(crate) mod unsteady_controller;
 pub(crate) mod unwritable;
@@ -50,6 +51,7 @@ impl CauseKind {
             Self::NoLeader => &unwritable::NO_LEADER,
             Self::MinIsrTooHigh => &unwritable::MIN_ISR_TOO_HIGH,
             Self::Throttle => &throttle::PROBLEM,
+            Self::ThrottledMove => &throttled_move::PROBLEM,
             Self::SlowLink => &slow_replication::LINK,
             Self::SlowBroker => &slow_replication::BROKER,
             Self::HangingTransaction => &hanging_transaction::PROBLEM,

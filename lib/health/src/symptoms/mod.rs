@@ -7,3 +7,4 @@ pub(crate) mod groups;
 pub(crate) mod partitions;
 pub(crate) mod quorum;
 pub(crate) mod settings;
+pub(crate) mod topic_skew;

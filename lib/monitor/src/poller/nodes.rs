@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_client::admin::QuorumStatus;
-use kr_collect::{CertificateReader, NodeRequest};
+use kr_collect::{CertificateReader, NodeRequest, ThrottleWatch};
 use kr_health::{Facts, ReplicaProgress};
 use kr_wire::ids::NodeId;
 
@@ -23,6 +23,7 @@ pub(super) struct NodeWatch {
     pub(super) is_quorum_silent: bool,
     asked_for: Trouble,
     certificates: CertificateReader,
+    throttles: ThrottleWatch,
 }
 
 /// Signs of a failure. Nodes are asked again when they change.
@@ -45,6 +46,7 @@ impl Poller {
             ..Facts::default()
         });
         request.certificates = self.nodes.certificates.clone();
+        request.throttles = Some(self.nodes.throttles.clone());
         request.lagging_topics =
             self.configs.unhealthy().take(NodeRequest::TOPICS_MAX).map(str::to_owned).collect();
         request.sample_topic = self.configs.first_topic().map(str::to_owned);
@@ -55,7 +57,7 @@ impl Poller {
         request
     }
 
-    /// Brings the next poll of the nodes forward if one has failed or returned.
+    /// Brings the next poll of the nodes forward if one has failed or returned, or if a throttled reassignment runs.
     pub(super) fn schedule_nodes(&mut self) {
         let request = self.node_request();
         let behind = request.quorum.iter().flat_map(|quorum| {
@@ -80,6 +82,8 @@ impl Poller {
             self.polls.ask_now(PollTask::Nodes);
         } else if trouble.is_quorum_lost || !trouble.missing.is_empty() {
             self.polls.ask_again(PollTask::Nodes, self.now() + WHILE_MISSING);
+        } else if self.nodes.throttles.is_active() {
+            self.polls.ask_again(PollTask::Nodes, self.now() + ThrottleWatch::INTERVAL);
         }
         self.nodes.asked_for = trouble;
     }

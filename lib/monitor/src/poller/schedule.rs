@@ -20,7 +20,7 @@
 //!  7     Readers                       15 s (small cluster), 60 s (large), while a topic is shown
 //!  7     GroupDetails, GroupList       5 s, 10 s
 //!  7     Transactions                  10 s, for the next 5,000 partitions
-//!  7     Nodes                         5 s while a node is missing, otherwise 30 s
+//!  7     Nodes                         5 s while a node is missing or a throttled move runs, otherwise 30 s
 //!  7     Hidden                        60 s
 //!  8     OtherGroups                   1 s, for the groups whose turn it is
 //!  8     Disks                         60 s, while sizes are shown

@@ -11,7 +11,7 @@ use kr_client::admin::{ConfigTarget, Listing, QuorumStatus, Reassignment, TopicP
 use kr_client::cluster_view::Topic;
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, Error, ErrorClass, Route};
-use kr_collect::{GroupSurvey, NodeRequest};
+use kr_collect::{GroupSurvey, NodeRequest, ThrottleWatch};
 use kr_connect::Connect;
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
@@ -304,9 +304,18 @@ async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mu
         request.lagging_topics.retain(|topic| !topics.contains(topic));
         request.lagging_topics.extend(topics.iter().cloned());
     }
-    let (nodes, errors) = request.send(client).await;
+    let (mut nodes, errors) = request.send(client).await;
     for (data, target, error) in errors {
         gaps.add(&[data], Failure::of(target, &error));
+    }
+
+    // The measurement takes seconds, and a broker that does not answer would make it longer.
+    let wants_moves = wanted.topics.is_none() && wanted.data.contains(&Data::Reassignments);
+    if wants_moves && !nodes.log_dirs.is_empty() && !facts.is_quorum_lost() && facts.unreachable.is_empty() {
+        match Box::pin(ThrottleWatch::measure(client, &nodes)).await {
+            Ok(shortfall) => nodes.throttle_shortfall = shortfall,
+            Err(error) => gaps.add(&[Data::Reassignments], Failure::of("throttled reassignments", &error)),
+        }
     }
     nodes
 }
