@@ -128,6 +128,11 @@ impl Page {
         }
     }
 
+    /// Returns the number of columns that tables may fill, or `None` if the output is not a terminal.
+    pub fn terminal_width(&self) -> Option<usize> {
+        self.width.map(usize::from)
+    }
+
     /// Returns true if nothing should be left out to save room.
     pub fn shows_all(&self) -> bool {
         !self.is_plain

@@ -94,6 +94,7 @@ fn page(report: AnyReport<'_>, view: &ViewOptions, destination: Destination<'_>)
     let is_plain = view.columns.is_empty() && view.sort.is_none() && !is_wide;
     let mut page =
         Page { is_incomplete: !report.incomplete.is_empty(), is_plain, ..Page::new(destination.coloured) };
+    page.width = destination.width.map(|width| if is_wide { u16::MAX } else { width });
     if report.items.count() > 0 || report.failures.is_empty() {
         report.items.write(&mut page);
     }
@@ -102,7 +103,6 @@ fn page(report: AnyReport<'_>, view: &ViewOptions, destination: Destination<'_>)
     }
     let fields = if is_plain { ItemFields::none() } else { ItemFields::of(report.items)? };
     arrange(&mut page, view, &fields, is_wide)?;
-    page.width = destination.width.map(|width| if is_wide { u16::MAX } else { width });
     Ok(page.into_text())
 }
 

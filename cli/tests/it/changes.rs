@@ -3,6 +3,7 @@
 
 mod dry_runs;
 mod lagging_brokers;
+mod plan_output;
 mod races;
 mod same_risk;
 mod scale;

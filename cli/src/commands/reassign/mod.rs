@@ -1,5 +1,6 @@
 //! `kr reassign`: plans and runs replica reassignments, shows their progress and cancels them.
 
+mod broker_table;
 mod cancel;
 mod files;
 mod move_row;
@@ -16,8 +17,8 @@ use crate::commands::prelude::*;
 pub enum ReassignCommand {
     /// Create a plan to move replicas; changes nothing
     ///
-    /// Prints the moves that reach a goal, and the amount of data to copy. The plan is saved only with
-    /// --out. Execute it with `kr reassign run`.
+    /// Prints the load of each broker before and after, and the amount of data to copy; -o wide lists all
+    /// moves. The plan is saved only with --out. Execute it with `kr reassign run`.
     #[command(subcommand)]
     Plan(plan::PlanCommand),
     /// Show the changes and the progress of a plan
@@ -28,9 +29,9 @@ pub enum ReassignCommand {
     Show(show::ShowArgs),
     /// Execute a plan
     ///
-    /// By default, moves all partitions at once without a throttle, and waits until they are done. If you
-    /// interrupt the command, the moves that have started continue. Repeat it to resume the plan, or stop
-    /// the moves with `kr reassign cancel`.
+    /// By default, moves all partitions at once without a throttle, waits until they are done, and elects
+    /// the planned leaders. If you interrupt the command, the moves that have started continue. Repeat it to
+    /// resume the plan, or stop the moves with `kr reassign cancel`.
     Run(run::RunArgs),
     /// Show running reassignments
     ///

@@ -53,6 +53,11 @@ impl CostSummary {
         })
     }
 
+    /// Returns the bytes to copy, or `None` if some sizes are unknown.
+    pub fn bytes(&self) -> Option<u64> {
+        self.bytes
+    }
+
     /// Returns true if copying may affect clients: from 100 MiB, or if the size is unknown.
     pub fn is_large(&self) -> bool {
         self.replicas > 0 && self.bytes.is_none_or(|bytes| bytes >= 100 << 20)

@@ -1,6 +1,7 @@
 //! Reassignments: [`plan`] computes moves, [`execution`] runs them, and [`throttle`] limits their rate.
 
 pub mod active_throttles;
+pub mod broker_totals;
 pub mod cancellation;
 pub mod cost;
 pub mod execution;
