@@ -1,11 +1,15 @@
-//! Parts of `kr reassign` that other commands share: the option `--by`, and the environment of an execution.
+//! Parts of `kr reassign` that other commands share: the option `--by`, and the elections and the environment of an
+//! execution.
 
 use std::path::PathBuf;
 
 use clap::ValueEnum;
 use kr_client::Client;
+use kr_client::safety::Operation;
+use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionEnvironment;
 use kr_ops::reassign::plan::BalanceMeasure;
+use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
 
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
@@ -43,5 +47,43 @@ pub fn environment(client: &Client, context: &Context) -> ExecutionEnvironment {
     ExecutionEnvironment {
         throttle_file: throttle_file(context, client),
         interrupted: || Box::pin(signals::interrupted()),
+    }
+}
+
+/// Adds the elections that give the partitions their planned leaders, also those that an earlier run has moved. If the
+/// command cannot elect, it warns instead, so that the elections never prevent the moves.
+pub async fn add_elections(client: &Client, step: &mut ReplicaMoves, context: &mut Context) {
+    let moved = step.moves.iter().map(|change| (&change.partition, &change.to));
+    let requested = step.requested.iter().map(|(name, wanted)| (name, &wanted.replicas));
+    step.elections = needed_elections(client, moved.chain(requested));
+    if step.elections.is_empty() {
+        return;
+    }
+
+    let reason = match why_not_to_elect(step, context) {
+        Some(reason) => reason.to_owned(),
+        None => match client.check_operations(&[Operation::PARTITION_ELECT]).await {
+            Ok(()) => return,
+            Err(error) => error.to_string(),
+        },
+    };
+    context.warn(&format!("warning: {}", not_elected(&step.elections, &reason)));
+    step.elections.clear();
+}
+
+/// Returns the option or safety rule that excludes the elections but not the moves.
+fn why_not_to_elect(step: &ReplicaMoves, context: &Context) -> Option<&'static str> {
+    let safety = &context.config.safety;
+    let exceeds_limit = |partitions: usize| safety.max_blast.is_some_and(|most| partitions > most);
+    if step.how.only_starts {
+        Some("this command does not wait for the moves")
+    } else if safety.read_only && step.moves.is_empty() {
+        Some("the context is read-only")
+    } else if safety.protects(&[Operation::PARTITION_ELECT]) && !context.io.is_interactive() {
+        Some("the context allows elections only at a terminal")
+    } else if exceeds_limit(step.partitions().len()) && !exceeds_limit(step.moves.len()) {
+        Some("that would exceed max_blast of the context")
+    } else {
+        None
     }
 }

@@ -130,6 +130,26 @@ fn recovery_from_a_lost_broker_keeps_the_longest_log() {
 }
 
 #[test]
+fn run_elects_the_planned_leader_if_it_waits_and_the_undo_elects_the_previous_one() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0"));
+    user.done(&words("topic create led --assign 1:2"));
+    let leader = || user.item(&words("topic describe led"))["partitions"][0]["leader"].clone();
+
+    said(&user, &format!("reassign run {} --interval 50ms --yes", plan(&user, "led", &[3, 1])), 0);
+    assert_eq!(leader(), 3);
+
+    let reorder = format!("reassign run {}", plan(&user, "led", &[1, 3]));
+    said(&user, &reorder, 0);
+    assert_eq!(leader(), 1);
+    said(&user, "undo apply last --yes", 0);
+    assert_eq!(leader(), 3);
+
+    assert!(said(&user, &format!("{reorder} --no-wait"), 0).contains("kr partition leaders elect"));
+    assert_eq!(leader(), 3);
+}
+
+#[test]
 fn demoted_broker_leads_again_after_the_undo() {
     let user = started("");
     said(&user, "topic create t --assign 1:2:3,1:3:2,2:1:3", 0);

@@ -4,6 +4,7 @@
 mod dry_runs;
 mod lagging_brokers;
 mod plan_output;
+mod planned_leaders;
 mod races;
 mod same_risk;
 mod scale;

@@ -178,6 +178,15 @@ pub struct ReplicaMoves {
     /// Topics that an earlier step grows, each with its old number of partitions and its new replication factor. The
     /// controller places their new, empty partitions, so those moves are planned only when the step is sent.
     pub grown: BTreeMap<String, (i32, usize)>,
+    /// Partitions whose preferred leaders are elected after the moves. A failed election is only a warning.
+    pub elections: BTreeSet<TopicPartition>,
+}
+
+impl ReplicaMoves {
+    /// Returns the partitions that get other replicas or an election.
+    pub fn partitions(&self) -> BTreeSet<&TopicPartition> {
+        self.moves.iter().map(|change| &change.partition).chain(&self.elections).collect()
+    }
 }
 
 impl From<Vec<Move>> for Change {

@@ -1,4 +1,4 @@
-//! `kr reassign run FILE`: runs a plan in waves with a throttle, and waits until it is complete.
+//! `kr reassign run FILE`: runs a plan in waves with a throttle, waits until it is complete, and elects its leaders.
 //!
 //! An interrupted run can be repeated. It skips completed moves and waits for those in progress.
 //! [`kr_ops::reassign::execution`] contains the implementation.
@@ -42,7 +42,7 @@ pub struct RunArgs {
     /// Pause between waves while other partitions are under-replicated
     #[arg(long)]
     pause_on_urp: bool,
-    /// Exit once the reassignment has started; not possible with throttles or --wave
+    /// Exit once the reassignment has started, and elect no leaders; not possible with throttles or --wave
     #[arg(long, conflicts_with_all = ["throttle", "directory_throttle", "wave"])]
     no_wait: bool,
     /// Time between two checks
@@ -128,12 +128,13 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let already_done = done_before(&wanted, &moves);
     report.items.extend(already_done.map(|change| ReassignmentRow::of(&change, "was already done")));
 
-    let step = ReplicaMoves {
+    let mut step = ReplicaMoves {
         moves: moves.clone(),
         how: args.execution_options(),
         requested: wanted,
         ..ReplicaMoves::default()
     };
+    change::reassignment::add_elections(&client, &mut step, context).await;
     let reviewed =
         change::review(context, Intent { is_unsafe: args.is_unsafe, ..Change::MoveReplicas(step).into() })
             .await?;

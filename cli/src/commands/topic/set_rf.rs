@@ -3,7 +3,7 @@
 //!
 //! Lowering the factor works while brokers are down, and removes the replicas on these brokers first. New replicas are
 //! copied after the command has ended; `kr reassign status` shows the progress. With `--throttle`, the command waits
-//! for the end to remove the throttle.
+//! for the end to remove the throttle, and elects the planned leaders.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use kr_text::list::comma_separated;
 use kr_text::size::{human_bytes, parse_bytes};
 use kr_wire::ids::NodeId;
 
-use crate::change::reassignment::BalanceArg;
+use crate::change::reassignment::{BalanceArg, add_elections};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
@@ -118,11 +118,12 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let changed_topics: BTreeSet<String> =
         moves.iter().map(|change| change.partition.topic.to_string()).collect();
-    let planned = ReplicaMoves {
+    let mut planned = ReplicaMoves {
         moves: moves.clone(),
         how: ExecutionOptions::with(args.throttle),
         ..ReplicaMoves::default()
     };
+    add_elections(&client, &mut planned, context).await;
     let intent = Intent {
         action: Some(format!("give {} {}", counted(moves.len(), "partition"), counted(factor, "replica"))),
         targets: Some(Vec::from_iter(changed_topics)),

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::ErrorCode;
 use kr_client::journal::JournalEntry;
 use kr_client::journal::Outcome;
 use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
@@ -169,8 +168,6 @@ async fn apply_to_cluster(
     });
     let reviewed = change::review(context, intent).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        // The partition already has the wanted leader, which is no failure.
-        sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
         report.items = parts::restored(&parts, sent);
         // These failures keep the change open, so that a later undo can restore these topics.
         report.failures.extend(replaced_topics.iter().cloned());

@@ -8,6 +8,7 @@ pub mod execution;
 pub mod order;
 pub mod plan;
 pub mod plan_cluster;
+pub mod planned_leaders;
 pub mod progress;
 pub mod requested;
 pub mod throttle;

@@ -52,6 +52,23 @@ pub fn elect(
     step
 }
 
+/// Sets the leaders that are elected after the reassignments. Warns of those that cannot lead then.
+pub fn elect_after_moves(state: &mut State, review: &mut Review) {
+    let mut warnings = Vec::new();
+    for name in &state.elections_after_moves {
+        predict::update(&mut state.facts, name, |placement, _| {
+            placement.elect(Election::Preferred);
+            if let Some(&planned) = placement.partition.replicas.first()
+                && placement.partition.leader != Some(planned)
+            {
+                let text = format!("broker {planned} cannot lead {name} as planned until it is in sync");
+                warnings.push((name.clone(), Warning::advice(text)));
+            }
+        });
+    }
+    review.warn_by_topic(warnings);
+}
+
 fn survivors(name: &TopicPartition, state: &State) -> Option<String> {
     let isr = &predict::partition(&state.facts, name)?.isr;
     let complete = if isr.is_empty() { state.facts.eligible.get(name).unwrap_or(isr) } else { isr };

@@ -5,6 +5,7 @@
 //! before they are in sync. So a partition with fewer replicas than `min.insync.replicas` takes writes before and after a
 //! move, but not during it.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
@@ -15,7 +16,7 @@ use kr_text::count::counted;
 
 use super::state::State;
 use super::verdict::{PredictedPartition, Review, Risk, Warning};
-use super::{predict, wait};
+use super::{elections, predict, wait};
 
 /// Checks whose findings in existing topics the steps report themselves, because they need a confirmation.
 const REPORTED_BY_STEPS: [CheckId; 3] =
@@ -33,10 +34,13 @@ pub struct Judge<'a> {
 
 /// Returns the partitions that reject writes with `acks=all`.
 fn rejecting(facts: &Facts) -> impl Iterator<Item = TopicPartition> {
-    let found = facts
-        .partitions()
-        .filter(|(topic, at)| facts.replication(topic, at).is_under_min(facts.min_isr(topic)) == Some(true));
-    found.map(|(topic, partition)| TopicPartition::new(topic.name.as_str(), partition.id))
+    facts.topics.iter().flat_map(move |topic| {
+        let min_isr = facts.min_isr(topic);
+        let partitions = topic.partitions.iter();
+        partitions
+            .filter(move |partition| facts.replication(topic, partition).is_under_min(min_isr) == Some(true))
+            .map(move |partition| TopicPartition::new(topic.name.as_str(), partition.id))
+    })
 }
 
 /// Partition that rejects writes with `acks=all`.
@@ -124,11 +128,14 @@ impl<'a> Judge<'a> {
     /// then, and stores the changed partitions in the review.
     pub fn check_end(mut self, state: &mut State, review: &mut Review) {
         // The changes are not responsible for what the reassignments of others lead to.
-        let mut baseline = self.before.clone();
-        predict::finish_moves(&mut baseline);
-        self.rejecting.extend(rejecting(&baseline));
+        let mut baseline = Cow::Borrowed(self.before);
+        if self.before.under_way.as_ref().is_some_and(|moves| !moves.is_empty()) {
+            predict::finish_moves(baseline.to_mut());
+            self.rejecting.extend(rejecting(&baseline));
+        }
 
         predict::finish_moves(&mut state.facts);
+        elections::elect_after_moves(state, review);
         self.check_step(state, review);
         review.warn(unreachable_leaders(&baseline, &state.facts));
 

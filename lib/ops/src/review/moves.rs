@@ -23,6 +23,28 @@ const ONE_FETCH_BYTES: u64 = 1 << 20;
 
 /// Describes a reassignment, adds its warnings and refusals to the review, and starts its moves in the predicted state.
 pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> Step {
+    let mut step = start_moves(wanted, state, review);
+    if wanted.elections.is_empty() {
+        return step;
+    }
+
+    let partitions = counted(wanted.elections.len(), "partition");
+    if wanted.moves.is_empty() {
+        let action = format!("elect the planned leader of {partitions}");
+        step = Step::new(action, Operation::PARTITION_ELECT, Risk::Careful);
+        step.effects.push("the replicas are already as planned".to_owned());
+    } else {
+        step.operations.push(Operation::PARTITION_ELECT);
+        step.effects.push(format!("then elects the planned leader of {partitions}"));
+    }
+
+    step.targets = wanted.partitions().iter().map(ToString::to_string).collect();
+    step.partitions = step.targets.len();
+    state.elections_after_moves.extend(wanted.elections.iter().cloned());
+    step
+}
+
+fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> Step {
     let moves = &wanted.moves;
     let throttle = wanted.how.throttle;
     if moves.is_empty() {

@@ -169,7 +169,8 @@ pub fn update(facts: &mut Facts, name: &TopicPartition, change: impl FnOnce(&mut
 
 /// Lets all reassignments run as far as they can.
 pub fn finish_moves(facts: &mut Facts) {
-    for name in facts.under_way.clone().unwrap_or_default().keys() {
+    let moving: Vec<_> = facts.under_way.iter().flatten().map(|(name, _)| name.clone()).collect();
+    for name in &moving {
         update(facts, name, |placement, _| placement.catch_up());
     }
 }

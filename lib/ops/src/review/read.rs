@@ -19,7 +19,7 @@ use kr_kafka::acl::VISIBILITY_PROBE;
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::scram::ScramMechanism;
-use kr_kafka::throttle_keys::RATES;
+use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -46,11 +46,16 @@ const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 /// Maximum time to wait for a broker that may become a leader.
 const BROKER_WAIT: Duration = Duration::from_secs(2);
 
+/// Topic configs that decide the consequences of a reassignment. All configs of thousands of topics take much memory.
+const KEYS_OF_MOVES: &[&str] = &[MIN_ISR, REPLICAS[0], REPLICAS[1]];
+
 /// Reads everything that the review of these changes needs. Fails if this user may not set their throttle.
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
     // Reading the ACLs discards the client's notes of data that it could not read, so it comes first.
     let access = access(client, changes).await?;
-    let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, None).await? };
+    let only_moves = changes.iter().all(|change| matches!(change, Change::MoveReplicas(_)));
+    let keys = only_moves.then_some(KEYS_OF_MOVES);
+    let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, keys).await? };
     read_offline_partitions(client, &mut state).await;
     if changes.iter().any(can_change_leaders) {
         read_unreachable(client, &mut state.facts).await;
@@ -121,7 +126,7 @@ fn touched(changes: &[Change]) -> Touched<'_> {
                 touched.names.extend(increases.iter().map(|more| more.topic.as_str()))
             }
             Change::MoveReplicas(moves) => {
-                touched.names.extend(moves.moves.iter().map(|one| &*one.partition.topic))
+                touched.names.extend(moves.partitions().into_iter().map(|name| &*name.topic))
             }
             Change::CancelMoves(under_way) => touched.names.extend(under_way.keys().map(|name| &*name.topic)),
             Change::ElectLeaders(_, partitions) => {
@@ -213,7 +218,7 @@ async fn read_offline_partitions(client: &Client, state: &mut State) {
 fn can_change_leaders(change: &Change) -> bool {
     match change {
         Change::ElectLeaders(_, partitions) => !partitions.is_empty(),
-        Change::MoveReplicas(moves) => !moves.moves.is_empty(),
+        Change::MoveReplicas(moves) => !moves.moves.is_empty() || !moves.elections.is_empty(),
         _ => false,
     }
 }

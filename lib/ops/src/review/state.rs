@@ -33,6 +33,8 @@ pub struct State {
     pub cordoned: BTreeSet<NodeId>,
     /// Reassignments that the changes start, each with true if it is known to end within moments.
     pub own_moves: BTreeMap<TopicPartition, bool>,
+    /// Partitions whose preferred leaders the changes elect when their reassignments have ended.
+    pub elections_after_moves: Vec<TopicPartition>,
     /// Upper bound of the records that a new `retention.ms` no longer keeps, by topic.
     pub expiring_records: BTreeMap<String, i64>,
     /// Groups that read the topics to trim or to grow.

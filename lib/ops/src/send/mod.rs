@@ -11,6 +11,7 @@ mod dry_run;
 mod effect;
 mod moves;
 pub(crate) mod offsets;
+mod planned_leaders;
 mod requests;
 mod sent;
 mod undo;

@@ -9,7 +9,7 @@ use kr_client::{Client, Error};
 use kr_wire::ids::Offset;
 
 use super::moves::PlanExecution;
-use super::{SendOptions, Sent, Target, offsets};
+use super::{SendOptions, Sent, Target, offsets, planned_leaders};
 use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves, Token};
 use crate::config::edit::by_target;
 use crate::credentials::new_credential;
@@ -214,6 +214,10 @@ async fn move_replicas(
         ));
     }
     sent.failed.extend(left.into_values().map(|target| (target, false)));
+
+    let mut elections: Vec<_> = execution.step.elections.iter().cloned().collect();
+    elections.retain(|name| sent.is_made(&Target::Partition(name.clone())));
+    planned_leaders::elect(execution.client, &elections, observer).await;
     Ok(())
 }
 

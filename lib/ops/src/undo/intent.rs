@@ -1,9 +1,9 @@
 //! Describes an undo as the steps of an [`Intent`], so that it gets the review of all changes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
-use kr_client::admin::{Acl, CommittedOffset, ConfigTarget, Election, GroupType, NewOffset};
+use kr_client::admin::{Acl, CommittedOffset, ConfigTarget, GroupType, NewOffset};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::{AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, UndoData};
@@ -13,10 +13,13 @@ use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::offsets::topic_partition;
 use super::undo_plan::{UndoPlan, name, new_topic, nodes, offsets_of};
-use crate::change::{Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, Source};
+use crate::change::{
+    Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, ReplicaMoves, Source,
+};
 use crate::error::OpsError;
 use crate::observer::Observer;
 use crate::reassign::plan_cluster::describe_cluster;
+use crate::reassign::planned_leaders::{needed_elections, not_elected};
 use crate::reassign::requested::{self, remaining_moves};
 use crate::topic::connectors::Workers;
 use crate::topic::usage::existing_with_usage;
@@ -89,7 +92,7 @@ pub async fn of_parts(
                 changes.push(Change::CreateTopics(topics.iter().map(new_topic).collect()))
             }
             UndoData::Assignment { partitions } => {
-                changes.extend(moves_back(client, entry, partitions, observer).await?)
+                changes.push(moves_back(client, entry, partitions, observer).await?)
             }
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
                 changes.push(offsets(entry, undo, plan))
@@ -156,7 +159,7 @@ async fn moves_back(
     entry: &JournalEntry,
     partitions: &[ReplicasBefore],
     observer: &mut dyn Observer,
-) -> Result<Vec<Change>, OpsError> {
+) -> Result<Change, OpsError> {
     let previous = |partition: &ReplicasBefore| (name(partition), nodes(&partition.before).into());
     let wanted: BTreeMap<_, _> = partitions.iter().map(previous).collect();
     let plan_cluster = describe_cluster(client, observer).await?;
@@ -164,11 +167,17 @@ async fn moves_back(
     let under_way = client.list_reassignments(None).await?;
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
     let has_elected = entry.begun.operations.iter().any(|name| name == Operation::PARTITION_ELECT.name());
-    let can_lead = moves.iter().filter(|one| {
-        one.to.first().is_some_and(|first| plan_cluster.partitions[&one.partition].isr.contains(first))
+    if !has_elected {
+        return Ok(moves.into());
+    }
+
+    // An undo does not wait for copies, so it can only elect the replicas that are in sync now.
+    let needed = needed_elections(client, moves.iter().map(|change| (&change.partition, &change.to)));
+    let (elections, postponed): (BTreeSet<_>, BTreeSet<_>) = needed.into_iter().partition(|name| {
+        wanted[name].replicas.first().is_some_and(|first| plan_cluster.partitions[name].isr.contains(first))
     });
-    let election = has_elected.then(|| {
-        Change::ElectLeaders(Election::Preferred, can_lead.map(|one| one.partition.clone()).collect())
-    });
-    Ok([moves.into()].into_iter().chain(election).collect())
+    if !postponed.is_empty() {
+        observer.warn(not_elected(&postponed, "it is not in sync yet"));
+    }
+    Ok(Change::MoveReplicas(ReplicaMoves { moves, elections, ..ReplicaMoves::default() }))
 }
