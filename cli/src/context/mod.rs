@@ -32,6 +32,7 @@ use kr_client::{Client, Options, Route};
 use kr_connect::Connect;
 use kr_kafka::properties::Properties;
 use kr_ops::error::Kind;
+use kr_ops::reassign::throttle_alarm::ThrottleAlarm;
 use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
 use kr_text::settings_file::SettingsFile;
@@ -87,6 +88,8 @@ pub struct Context {
     pub(crate) needs: Needs,
     /// Progress of the running step of an operation.
     step_progress: Option<Progress>,
+    /// Measurements that `kr reassign status --watch` keeps between its rounds.
+    pub throttle_alarm: ThrottleAlarm,
     /// Names that do not exist in the cluster.
     pub(crate) unknown: Vec<kr_client::ResourceName>,
     /// Listener that warns when brokers throttle the client.
@@ -143,6 +146,7 @@ impl Context {
             rights: Rights::default(),
             needs: Needs::default(),
             step_progress: None,
+            throttle_alarm: ThrottleAlarm::default(),
             unknown: Vec::new(),
             last_incomplete: Vec::new(),
             review: None,

@@ -43,6 +43,7 @@ mod selection;
 mod slow;
 mod snapshots;
 mod stalls;
+mod throttled_move;
 mod trace;
 mod waiting;
 

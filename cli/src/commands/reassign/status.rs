@@ -37,5 +37,13 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let under_way = client.list_reassignments(None).await?;
     let (items, failures) = progress(&client, &under_way).await;
+
+    // Only `--watch` repeats the check often enough for a verdict.
+    if let Some(shortfall) = context.throttle_alarm.check(&client, under_way.keys()).await.cloned() {
+        context.warn(&format!("warning: {}", shortfall.title()));
+        for step in shortfall.advice() {
+            context.warn(&format!("hint: {step}"));
+        }
+    }
     context.show(&Report { items, failures, applied: None })
 }

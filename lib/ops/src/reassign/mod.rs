@@ -12,6 +12,7 @@ pub mod planned_leaders;
 pub mod progress;
 pub mod requested;
 pub mod throttle;
+pub mod throttle_alarm;
 
 use kr_wire::ids::NodeId;
 

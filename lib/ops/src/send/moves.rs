@@ -21,6 +21,7 @@ use crate::reassign::execution::ExecutionEnvironment;
 use crate::reassign::plan::{Move, RequestedReplicas};
 use crate::reassign::progress::{self, MoveProgress};
 use crate::reassign::throttle;
+use crate::reassign::throttle_alarm::ThrottleAlarm;
 use crate::report::{Failure, Report, failures};
 
 /// Maximum time until every broker shows the result of a reassignment.
@@ -206,11 +207,21 @@ impl PlanExecution<'_> {
 
         // Completed moves are no longer listed, but still count for the progress.
         let mut all: BTreeMap<TopicPartition, u64> = BTreeMap::new();
+        let mut alarm = ThrottleAlarm::default();
         loop {
             let under_way = self.client.list_reassignments(Some(&names)).await?;
             if under_way.is_empty() {
                 return Ok(());
             }
+
+            // The partitions of the other waves use up the throttle too.
+            let throttled = self.step.moves.iter().map(|change| &change.partition);
+            if self.step.how.throttle.is_some() && alarm.check(self.client, throttled).await.is_some() {
+                alarm.warn(observer);
+                self.pause().await?;
+                continue;
+            }
+
             let (rows, _) = progress::progress(self.client, &under_way).await;
             for row in &rows {
                 all.insert(row.topic_partition(), row.bytes_total.unwrap_or(0));
