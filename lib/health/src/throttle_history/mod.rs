@@ -57,6 +57,8 @@ struct Traffic {
     written: u64,
     /// Bytes by which new replicas fell further behind; negative if they gained.
     backlog_growth: i128,
+    /// Bytes that new replicas copied.
+    copied: i128,
 }
 
 impl ThrottleHistory {
@@ -78,6 +80,7 @@ impl ThrottleHistory {
                     traffic.written = traffic.written.saturating_add(written);
                     if is_new && !partition.isr.contains(&follower) {
                         traffic.backlog_growth += i128::from(written) - i128::from(copied);
+                        traffic.copied += i128::from(copied);
                         let limit = self.limits.entry(id).or_default();
                         limit.rate = rate;
                         limit.partitions.insert(name.clone());
@@ -126,7 +129,9 @@ impl ThrottleHistory {
         let mut to_raise: BTreeMap<NodeId, Vec<&str>> = BTreeMap::new();
         let mut enough_for_all = 1024;
         for (id @ (broker, key), limit) in &self.limits {
-            let enough = needed(id).saturating_mul(HEADROOM);
+            // The average is too low if the writes have just risen.
+            let recent = write_rate(id, self.intervals.iter().rev().take(self.intervals.len() / PERIODS));
+            let enough = needed(id).max(recent).saturating_mul(HEADROOM);
             enough_for_all = enough.max(enough_for_all);
             if limit.rate < enough {
                 to_raise.entry(*broker).or_default().push(*key);
@@ -153,7 +158,9 @@ impl ThrottleHistory {
 
     fn backlog_grows(&self, id: &ThrottleId) -> bool {
         let traffic = self.intervals.iter().filter_map(|interval| interval.traffic.get(id));
-        traffic.map(|traffic| traffic.backlog_growth).sum::<i128>() > 0
+        // Kafka exceeds a low rate with one large fetch per quota window (11 s). The next one may be about to arrive.
+        let next_fetch = traffic.clone().map(|traffic| traffic.copied).max().unwrap_or(0);
+        traffic.map(|traffic| traffic.backlog_growth).sum::<i128>() > next_fetch
     }
 }
 

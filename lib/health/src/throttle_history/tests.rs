@@ -67,6 +67,12 @@ fn writes_above_the_throttle_get_a_rate_for_both_sides() {
 }
 
 #[test]
+fn advised_rate_covers_writes_that_have_just_risen() {
+    let seconds = [OVERLOADED, OVERLOADED, OVERLOADED, ([16_000; 2], [0; 2])];
+    assert_eq!(history(&seconds).shortfall().unwrap().advised_rate, 128 * 1024);
+}
+
+#[test]
 fn follower_in_sync_uses_up_the_rate_of_the_leader() {
     assert_eq!(history(&[([400, 400], [100, 100]); 4]).shortfall().unwrap().needed_rate, 1_600);
 }
@@ -81,6 +87,13 @@ fn move_that_the_throttle_lets_finish_has_no_shortfall() {
     ] {
         assert_eq!(history(&[second; 8]).shortfall(), None, "{case}");
     }
+}
+
+#[test]
+fn large_fetches_are_a_shortfall_only_if_they_copy_less_than_is_written() {
+    let with_fetch = |bytes| history(&[OVERLOADED, ([2_000; 2], [bytes; 2]), OVERLOADED, OVERLOADED]);
+    assert_eq!(with_fetch(6_500).shortfall(), None);
+    assert!(with_fetch(3_000).shortfall().is_some());
 }
 
 #[test]
