@@ -8,11 +8,12 @@ use kr_client::Client;
 use kr_client::safety::Operation;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionEnvironment;
-use kr_ops::reassign::plan::BalanceMeasure;
+use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanRequest};
 use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
 
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
+use crate::error::CliError;
 use crate::process::signals;
 
 /// Returns the file for the previous throttles of a cluster, or `None` without a home directory.
@@ -86,4 +87,21 @@ fn why_not_to_elect(step: &ReplicaMoves, context: &Context) -> Option<&'static s
     } else {
         None
     }
+}
+
+/// Makes a plan, and prints its warnings. The caveats that remain only say how even it is.
+pub fn make_plan(
+    cluster: &PlanCluster,
+    request: &PlanRequest,
+    context: &mut Context,
+) -> Result<Plan, CliError> {
+    let mut plan = plan::plan(cluster, request).map_err(|error| {
+        CliError::failed("cannot create the plan")
+            .caused_by(error)
+            .hint("list the brokers with `kr broker list`")
+    })?;
+    for warning in plan.caveats.extract_if(.., |caveat| caveat.is_warning()) {
+        context.warn(&format!("warning: {warning}"));
+    }
+    Ok(plan)
 }

@@ -14,7 +14,7 @@ use kr_wire::ids::NodeId;
 use crate::change::{Change, Intent};
 use crate::config::key_change::KeyChange;
 use crate::reassign::order::demote;
-use crate::reassign::plan::{BalanceMeasure, PlanCluster, drain};
+use crate::reassign::plan::{self, PlanCluster, Strategy};
 use crate::review::Reviewed;
 use crate::review::state::State;
 
@@ -76,10 +76,8 @@ fn plan(facts: &Facts, remedy: &Remedy) -> Option<Plan> {
             Change::reorder_and_elect(&planned.items)
         }
         Remedy::Drain(id) => {
-            let any_broker = BTreeSet::new();
-            let moves =
-                drain(&PlanCluster::from(facts), &[*id].into(), &any_broker, None, BalanceMeasure::Count);
-            vec![moves.ok()?.into()]
+            let drain = Strategy::Drain { from: [*id].into(), to: BTreeSet::new() };
+            vec![plan::plan(&PlanCluster::from(facts), &drain.into()).ok()?.moves.into()]
         }
         Remedy::CancelStalledMoves => {
             let mut stalled = facts.under_way.clone()?;

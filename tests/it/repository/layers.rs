@@ -9,9 +9,10 @@ use crate::tree;
 /// Top-level folders with crates. Each may use those before it.
 const PARTS: [&str; 6] = ["lib", "devcluster", "migrate", "tui", "cli", "tests"];
 
-/// Deterministic crates: the diagnosis, and those that the simulator runs unchanged.
-const PURE: [&str; 8] = [
+/// Deterministic crates: the diagnosis, the planner's search, and those that the simulator runs unchanged.
+const PURE: [&str; 9] = [
     "lib/wire",
+    "lib/placement",
     "lib/kafka",
     "lib/health",
     "devcluster/log",

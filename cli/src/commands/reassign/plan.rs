@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use kr_ops::reassign::plan::{self, Move, PlanCluster, PlanError, write_file};
+use kr_ops::reassign::plan::{Caveat, Plan, PlanCluster, PlanRequest, Strategy, write_file};
 use kr_ops::reassign::plan_cluster;
 use kr_text::shell::operand;
-use kr_text::size::{human_bytes, parse_bytes};
+use kr_text::size::parse_bytes;
 
 use super::files;
 use super::plan_view::PlanView;
-use crate::change::reassignment::BalanceArg;
+use crate::change::reassignment::{BalanceArg, make_plan};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
@@ -43,7 +43,7 @@ pub enum PlanCommand {
     },
     /// Move a fair share of replicas to new brokers
     ///
-    /// Takes the replicas from the brokers with the highest load. Nothing moves until you save the plan
+    /// They get a part of every topic, and of its leaders. Nothing moves until you save the plan
     /// with --out and pass it to `kr reassign run`.
     #[command(after_help = EXAMPLES)]
     Add {
@@ -55,7 +55,7 @@ pub enum PlanCommand {
     },
     /// Balance replicas across brokers
     ///
-    /// Takes replicas from brokers above the average load, measured by count unless you use --by bytes.
+    /// Makes each topic and the totals even with the fewest copies, or the bytes with --by bytes.
     /// Nothing moves until you save the plan with --out and pass it to `kr reassign run`.
     #[command(after_help = EXAMPLES)]
     Rebalance {
@@ -138,23 +138,20 @@ impl PlanCommand {
         }
     }
 
-    fn moves(&self, plan_cluster: &PlanCluster) -> Result<Vec<Move>, PlanError> {
+    fn request(&self) -> PlanRequest {
+        let nodes = |sets: &[BrokerSet]| BrokerSet::ids(sets).into_iter().collect();
+        let strategy = match self {
+            Self::Drain { brokers, to, .. } => Strategy::Drain { from: nodes(brokers), to: nodes(to) },
+            Self::Add { brokers, .. } => Strategy::Add(nodes(brokers)),
+            Self::Rebalance { .. } => Strategy::Rebalance,
+            Self::SetRf { factor, .. } => Strategy::SetReplicationFactor(usize::from(*factor)),
+            Self::Racks { .. } => Strategy::Racks,
+            Self::Leaders { .. } => Strategy::Leaders,
+        };
+
         let options = self.options();
-        let topics: BTreeSet<String> = options.topics.iter().cloned().collect();
-        let only = (!topics.is_empty()).then_some(&topics);
-        let nodes = |sets: &[BrokerSet]| BrokerSet::ids(sets).into_iter().collect::<BTreeSet<_>>();
-        match self {
-            Self::Drain { brokers, to, .. } => {
-                plan::drain(plan_cluster, &nodes(brokers), &nodes(to), only, options.by.into())
-            }
-            Self::Add { brokers, .. } => plan::add(plan_cluster, &nodes(brokers), only, options.by.into()),
-            Self::Rebalance { .. } => Ok(plan::rebalance(plan_cluster, only, options.by.into())),
-            Self::SetRf { factor, .. } => {
-                plan::replication(plan_cluster, &topics, usize::from(*factor), options.by.into())
-            }
-            Self::Racks { .. } => Ok(plan::racks(plan_cluster, only, options.by.into())),
-            Self::Leaders { .. } => Ok(plan::leaders(plan_cluster, only)),
-        }
+        let topics = (!options.topics.is_empty()).then(|| options.topics.iter().cloned().collect());
+        PlanRequest { strategy, topics, measure: options.by.into(), max_bytes: options.max_move }
     }
 }
 
@@ -166,16 +163,9 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     check_selection(&client, command, &plan_cluster).await?;
 
-    let mut moves = command.moves(&plan_cluster).map_err(|error| {
-        CliError::failed("cannot create the plan")
-            .caused_by(error)
-            .hint("list the brokers with `kr broker list`")
-    })?;
+    let Plan { mut moves, caveats } = make_plan(&plan_cluster, &command.request(), context)?;
     warn_of_running_moves(options, &plan_cluster, context);
 
-    if let Some(limit) = options.max_move {
-        shorten(&mut moves, limit, context);
-    }
     // Moves that an offline partition or a cordoned broker prevents leave the plan, and become failures.
     let mut failures = plan_cluster::without_offline(&client, &mut moves);
     failures.extend(plan_cluster::without_cordoned(&plan_cluster, &mut moves));
@@ -187,6 +177,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
         if path == "-" {
             // Standard output holds the plan file, so no table follows.
             context.print_failures(&failures);
+            note_caveats(&caveats, context);
             // The empty item stands for the plan, so that failures count as partial.
             return Ok(Exit::of(&Report { failures, ..Report::of(vec![()]) }));
         }
@@ -194,6 +185,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
 
     let view = PlanView::new(command.name(), &plan_cluster, &moves, options.throttle, options.out.clone());
     let exit = context.show(&Report { failures, ..Report::of(vec![view]) })?;
+    note_caveats(&caveats, context);
     if !moves.is_empty() {
         match &options.out {
             Some(path) => context.note(&format!("execute it with `kr reassign run {}`", operand(path))),
@@ -257,23 +249,8 @@ fn check_topics(options: &PlanOptions, plan_cluster: &PlanCluster) -> Result<(),
     }
 }
 
-/// Removes the moves that exceed a limit in bytes. Moves of unknown size are kept.
-fn shorten(moves: &mut Vec<Move>, limit: u64, context: &mut Context) {
-    let all = moves.len();
-    let mut copied = 0u64;
-    moves.retain(|change| {
-        let bytes = change.bytes.unwrap_or(0) * u64::try_from(change.adding().count()).unwrap_or(u64::MAX);
-        let fits = copied.saturating_add(bytes) <= limit;
-        if fits {
-            copied += bytes;
-        }
-        fits
-    });
-    if moves.len() < all {
-        let left = all - moves.len();
-        context.note(&format!(
-            "{left} moves are not part of the plan: they would exceed {}",
-            human_bytes(limit)
-        ));
+fn note_caveats(caveats: &[Caveat], context: &mut Context) {
+    for caveat in caveats {
+        context.note(&caveat.to_string());
     }
 }

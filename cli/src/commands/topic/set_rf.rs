@@ -10,14 +10,14 @@ use std::collections::BTreeSet;
 use kr_client::cluster_view::Topic;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionOptions;
-use kr_ops::reassign::plan::{Move, replication};
+use kr_ops::reassign::plan::{Move, PlanRequest, Strategy};
 use kr_ops::reassign::plan_cluster;
 use kr_ops::send::Target;
 use kr_text::list::comma_separated;
 use kr_text::size::{human_bytes, parse_bytes};
 use kr_wire::ids::NodeId;
 
-use crate::change::reassignment::{BalanceArg, add_elections};
+use crate::change::reassignment::{BalanceArg, add_elections, make_plan};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
@@ -110,11 +110,12 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     let names: BTreeSet<String> = topics.iter().map(|topic| topic.name.clone()).collect();
     let factor = usize::from(args.replicas);
-    let moves = replication(&plan_cluster, &names, factor, args.by.into()).map_err(|error| {
-        CliError::failed("cannot create the plan")
-            .caused_by(error)
-            .hint("list the brokers with `kr broker list`")
-    })?;
+    let request = PlanRequest {
+        topics: Some(names.clone()),
+        measure: args.by.into(),
+        ..Strategy::SetReplicationFactor(factor).into()
+    };
+    let moves = make_plan(&plan_cluster, &request, context)?.moves;
 
     let changed_topics: BTreeSet<String> =
         moves.iter().map(|change| change.partition.topic.to_string()).collect();

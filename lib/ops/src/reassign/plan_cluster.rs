@@ -53,7 +53,7 @@ fn add_brokers(plan_cluster: &mut PlanCluster, brokers: &[ClusterNode]) {
         let is_usable = broker.is_fenced != Some(true);
         plan_cluster
             .brokers
-            .insert(broker.id, PlanBroker { rack: broker.rack.clone(), is_usable, is_cordoned: false });
+            .insert(broker.id, PlanBroker { rack: broker.rack.clone(), is_usable, ..PlanBroker::default() });
     }
 }
 
@@ -113,7 +113,7 @@ fn add(plan_cluster: &mut PlanCluster, topic: &Topic, sizes: &BTreeMap<TopicPart
 }
 
 /// Returns the size of each partition's largest replica, which is the complete one.
-/// Also marks the cordoned brokers.
+/// Also notes the cordons and the room of the brokers.
 async fn read_log_dirs(
     client: &Client,
     plan_cluster: &mut PlanCluster,
@@ -132,7 +132,10 @@ async fn read_log_dirs(
                 continue;
             }
         };
-        plan_cluster.brokers.entry(id).or_default().is_cordoned = LogDir::are_cordoned(&dirs);
+        let broker = plan_cluster.brokers.entry(id).or_default();
+        broker.is_cordoned = LogDir::are_cordoned(&dirs);
+        broker.room_bytes = room_bytes(&dirs);
+
         for replica in dirs.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
             let bytes = u64::try_from(replica.bytes).unwrap_or(0);
             let known = sizes.entry(replica.partition).or_default();
@@ -140,6 +143,23 @@ async fn read_log_dirs(
         }
     }
     sizes
+}
+
+/// Returns the bytes that may be copied to the directories that take new replicas. `None` if their space is unknown.
+fn room_bytes(dirs: &[LogDir]) -> Option<u64> {
+    /// Part of a disk that stays free.
+    const RESERVE_PERCENT: u64 = 10;
+    /// Part of the free space that even a fuller disk can spare, so that small plans work on a full laptop.
+    const NEGLIGIBLE_PERCENT: u64 = 1;
+
+    let mut room: Option<u64> = None;
+    for dir in dirs.iter().filter(|dir| dir.failure.is_none() && !dir.is_cordoned) {
+        let total = u64::try_from(dir.total_bytes?).ok()?;
+        let free = u64::try_from(dir.usable_bytes?).ok()?;
+        let spare = free.saturating_sub(total / 100 * RESERVE_PERCENT).max(free / 100 * NEGLIGIBLE_PERCENT);
+        room = Some(room.unwrap_or(0).saturating_add(spare));
+    }
+    room
 }
 
 /// Takes the moves out of a plan that would give an offline partition empty replicas, or delete one that runs. They could
@@ -178,4 +198,28 @@ pub fn without_cordoned(plan_cluster: &PlanCluster, moves: &mut Vec<Move>) -> Ve
         false
     });
     failures
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn dir(usable_bytes: Option<i64>) -> LogDir {
+        LogDir {
+            path: String::new(),
+            failure: None,
+            total_bytes: Some(10_000),
+            usable_bytes,
+            is_cordoned: false,
+            replicas: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn room_leaves_a_tenth_of_each_disk_free() {
+        assert_eq!(room_bytes(&[dir(Some(5000)), dir(Some(2000))]), Some(5000));
+        assert_eq!(room_bytes(&[dir(Some(500)), LogDir { is_cordoned: true, ..dir(Some(9000)) }]), Some(5));
+        assert_eq!(room_bytes(&[dir(None)]), None);
+        assert_eq!(room_bytes(&[]), None);
+    }
 }

@@ -6,7 +6,7 @@ use kr_client::Client;
 use kr_client::admin::{Reassignment, TopicPartition};
 use kr_wire::ids::NodeId;
 
-use super::plan::{BalanceMeasure, Move, PlanCluster, RequestedReplicas, replication};
+use super::plan::{Move, PlanCluster, PlanRequest, RequestedReplicas, Strategy, plan};
 use super::throttle;
 use crate::cluster::log_dirs::check_directory;
 use crate::error::{Kind, OpsError};
@@ -126,10 +126,10 @@ pub(crate) fn to_factors(
 
     let mut moves = Vec::new();
     for (factor, topics) in by_factor {
-        let more = replication(plan_cluster, &topics, factor, BalanceMeasure::Count);
-        moves.extend(
-            more.map_err(|error| OpsError::failed("cannot change the replication factor").caused_by(error))?,
-        );
+        let request = PlanRequest { topics: Some(topics), ..Strategy::SetReplicationFactor(factor).into() };
+        let planned = plan(plan_cluster, &request)
+            .map_err(|error| OpsError::failed("cannot change the replication factor").caused_by(error))?;
+        moves.extend(planned.moves);
     }
     Ok(moves)
 }

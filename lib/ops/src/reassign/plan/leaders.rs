@@ -1,99 +1,101 @@
-//! Plans for balancing preferred leaders. Only the order of replicas changes, no data is moved.
+//! Orders the replicas of each partition, after their brokers are chosen. This copies no data.
+//!
+//! The first replica is the preferred leader. The second is its successor, which Kafka elects when the leader fails.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
-
-use kr_client::admin::TopicPartition;
+use kr_placement::chains;
+use kr_placement::layout::{BrokerLoad, CHANGE, Layout, PREFERENCE, Penalty, Placement, UNAVAILABLE};
 use kr_wire::ids::NodeId;
 
-use super::{Move, PlanCluster, moves};
+use super::Strategy;
+use super::scope::{Scope, ScopedPartition};
 
-/// Balances the number of partitions for which each broker is the preferred leader.
-///
-/// Moves one preferred leader at a time: from the broker with the most to the replica whose broker has the fewest, as
-/// long as this reduces the difference. A broker that is not usable gives up all that it can. `only` limits the changes to
-/// these topics.
-pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> Vec<Move> {
-    let usable = plan_cluster.usable();
-    let mut leaderships: BTreeMap<NodeId, usize> = BTreeMap::new();
-    let mut wanted: Vec<(TopicPartition, Vec<NodeId>)> = Vec::new();
-    for (name, partition) in &plan_cluster.partitions {
-        if let Some(preferred) = partition.replicas.first() {
-            *leaderships.entry(*preferred).or_default() += 1;
-        }
-        if only.is_none_or(|topics| topics.contains(&*name.topic)) {
-            wanted.push((name.clone(), partition.replicas.clone()));
-        }
-    }
+const LEADER: usize = 0;
+const SUCCESSOR: usize = 1;
 
-    let mut swaps = PossibleSwaps { usable: &usable, by_brokers: BTreeMap::new() };
-    for (partition_index, (_, replicas)) in wanted.iter().enumerate() {
-        swaps.add(partition_index, replicas);
-    }
-
-    while let Some(Swap { position, partition_index, from, to }) = swaps.best(&leaderships) {
-        // The swap changes which further ones this partition allows.
-        let (_, replicas) = &mut wanted[partition_index];
-        swaps.remove(partition_index, replicas);
-        replicas.swap(0, position);
-        swaps.add(partition_index, replicas);
-
-        if let Some(count) = leaderships.get_mut(&from) {
-            *count = count.saturating_sub(1);
-        }
-        *leaderships.entry(to).or_default() += 1;
-    }
-    moves(plan_cluster, wanted.into_iter().collect())
+/// Spreads the preferred leaders of each topic, and then the successors of each broker. `lists` has the planned
+/// replicas of all partitions of the scope.
+pub fn order(scope: &Scope<'_>, lists: &mut [Vec<NodeId>]) {
+    fill_position(scope, lists, LEADER, leader_placement);
+    fill_position(scope, lists, SUCCESSOR, successor_placement);
 }
 
-/// Exchange of the preferred leader of a partition with another replica. Of equally useful swaps, the least one is made.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Swap {
-    /// Position of the new leader among the replicas.
+/// Chooses the replica for one position of all lists.
+fn fill_position(
+    scope: &Scope<'_>,
+    lists: &mut [Vec<NodeId>],
     position: usize,
-    partition_index: usize,
-    from: NodeId,
-    to: NodeId,
-}
+    placement: fn(&Scope<'_>, &ScopedPartition<'_>, &[NodeId]) -> Placement,
+) {
+    let mut layout = Layout::new(vec![BrokerLoad::default(); scope.broker_ids.len()]);
+    for (partition, list) in scope.partitions.iter().zip(&*lists) {
+        layout.push(if position < list.len() {
+            placement(scope, partition, list)
+        } else {
+            Placement::default()
+        });
+    }
+    chains::minimise_penalty(&mut layout);
 
-/// Swaps that give a leadership to a usable broker.
-struct PossibleSwaps<'a> {
-    usable: &'a BTreeSet<NodeId>,
-    /// Swaps by the old and the new leader.
-    by_brokers: BTreeMap<(NodeId, NodeId), BTreeSet<Swap>>,
-}
-
-impl PossibleSwaps<'_> {
-    fn add(&mut self, partition_index: usize, replicas: &[NodeId]) {
-        for swap in swaps_of(partition_index, replicas, self.usable) {
-            self.by_brokers.entry((swap.from, swap.to)).or_default().insert(swap);
+    for (list, placement) in lists.iter_mut().zip(&layout.placements) {
+        let chosen = placement.holders.first().map(|broker| scope.broker_ids[*broker]);
+        if let Some(old_position) = list.iter().position(|id| Some(*id) == chosen) {
+            list.swap(position, old_position);
         }
     }
-
-    fn remove(&mut self, partition_index: usize, replicas: &[NodeId]) {
-        for swap in swaps_of(partition_index, replicas, self.usable) {
-            self.by_brokers.entry((swap.from, swap.to)).or_default().remove(&swap);
-        }
-    }
-
-    /// Returns the useful swap between the brokers whose numbers of leaderships differ the most.
-    fn best(&self, leaderships: &BTreeMap<NodeId, usize>) -> Option<Swap> {
-        let count = |node: NodeId| leaderships.get(&node).copied().unwrap_or(0);
-        let difference = |swap: &Swap| count(swap.from).saturating_sub(count(swap.to));
-        // With a difference of 1, a swap would only exchange the counts of the two brokers.
-        let is_useful = |swap: &Swap| difference(swap) >= 2 || !self.usable.contains(&swap.from);
-
-        let first_of_each_pair = self.by_brokers.values().filter_map(|swaps| swaps.first().copied());
-        first_of_each_pair.filter(is_useful).max_by_key(|swap| (difference(swap), Reverse(*swap)))
-    }
 }
 
-/// Returns a swap for each replica of a partition that can become its preferred leader.
-fn swaps_of(
-    partition_index: usize,
-    replicas: &[NodeId],
-    usable: &BTreeSet<NodeId>,
-) -> impl Iterator<Item = Swap> {
-    let others = replicas.iter().enumerate().skip(1).filter(|(_, node)| usable.contains(node));
-    others.map(move |(position, node)| Swap { position, partition_index, from: replicas[0], to: *node })
+fn leader_placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>, list: &[NodeId]) -> Placement {
+    let before = &partition.state.replicas;
+    let is_in_plan = list != before;
+    // A broker that is down may only be restarting, so it stays preferred unless the plan is about leaders.
+    let is_leader_live = scope.is_usable(list[LEADER]);
+    let is_allowed = match scope.request.strategy {
+        Strategy::Leaders => true,
+        Strategy::Add(_) | Strategy::Rebalance => is_leader_live,
+        Strategy::Drain { .. } | Strategy::SetReplicationFactor(_) | Strategy::Racks => {
+            is_leader_live && is_in_plan
+        }
+    };
+    if !is_allowed || !may_reorder(scope, partition, list) {
+        return fixed(scope, partition.topic, list[LEADER]);
+    }
+
+    // Changes go to partitions that are in the plan anyway, which keeps it short.
+    let lengthens_plan = if is_in_plan { 0 } else { PREFERENCE };
+    let penalty = |id| if before.first() == Some(&id) { 0 } else { CHANGE + lengthens_plan };
+    choice(scope, partition.topic, list, penalty)
+}
+
+/// Groups partitions by their leader. A better successor alone adds no partition to the plan.
+fn successor_placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>, list: &[NodeId]) -> Placement {
+    let group = scope.index_of(list[LEADER]);
+    if list == partition.state.replicas || !may_reorder(scope, partition, list) {
+        return fixed(scope, group, list[SUCCESSOR]);
+    }
+    choice(scope, group, &list[SUCCESSOR..], |_| 0)
+}
+
+/// The order of an offline partition decides an unclean election. Kafka rejects a new list with a cordoned broker.
+fn may_reorder(scope: &Scope<'_>, partition: &ScopedPartition<'_>, list: &[NodeId]) -> bool {
+    partition.is_selected && partition.is_online && !list.iter().any(|id| scope.is_cordoned(*id))
+}
+
+fn fixed(scope: &Scope<'_>, group: usize, id: NodeId) -> Placement {
+    let holders = vec![scope.index_of(id)];
+    Placement { group, pinned: holders.clone(), holders, ..Placement::default() }
+}
+
+/// Returns the choice of one candidate, which starts with the first.
+fn choice(
+    scope: &Scope<'_>,
+    group: usize,
+    candidates: &[NodeId],
+    penalty: impl Fn(NodeId) -> Penalty,
+) -> Placement {
+    let mut homes = Vec::with_capacity(candidates.len());
+    for &id in candidates {
+        let if_dead = if scope.is_usable(id) { 0 } else { UNAVAILABLE };
+        homes.push((scope.index_of(id), penalty(id) + if_dead));
+    }
+    Placement { group, holders: vec![scope.index_of(candidates[0])], homes, ..Placement::default() }
 }

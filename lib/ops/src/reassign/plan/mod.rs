@@ -1,36 +1,125 @@
-//! Plans which replicas to move to which brokers. The functions have no side effects: they take the state of the
-//! cluster and return moves.
+//! Plans which replicas to move to which brokers. [`plan`] has no side effects, and the same state gives the same plan.
 //!
-//! Every plan moves as little as possible. A replica that can stay keeps its position in the list, so that the
-//! preferred leader changes only if necessary. New replicas are placed on a rack that the partition does not use yet,
-//! if there is one, and then on the broker with the lowest load. The same state always results in the same plan.
+//! All strategies have the same goals, and differ only in the moves that they allow. The goals, in order:
 //!
-//! - [`drain`]: removes all replicas from some brokers
-//! - [`add`]: moves a fair share of replicas to new brokers
-//! - [`rebalance`]: balances the load of all brokers
-//! - [`replication`]: changes the replication factor
-//! - [`racks`]: distributes replicas over racks
-//! - [`leaders`]: balances preferred leaders without moving data
+//! 1. Separate racks, live brokers, and disks with room.
+//! 2. Even replicas in each topic, and then in total.
+//! 3. The fewest copies. Among equal choices, even disks and few bytes.
+//! 4. Even preferred leaders in each topic, and then in total, with the fewest changes.
+//! 5. Leaderships that spread over the other brokers when one fails.
+//!
+//! `replicas` pursues the first three and `leaders` the last two. Both describe a layout, which `kr_placement` optimises.
 
-mod brokers;
+mod caveats;
 mod file;
 mod leaders;
-mod load;
-mod rack;
-mod replication;
+mod limit;
+mod replicas;
+mod scope;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Reassignments, TopicPartition};
+use kr_placement::layout::Layout;
 use kr_wire::ids::NodeId;
 
-use self::load::Load;
+use self::scope::Scope;
 
-pub use brokers::{add, drain, rebalance};
+pub use caveats::{Caveat, Obstacle};
 pub use file::{FileError, RequestedReplicas, read_file, write_file};
-pub use leaders::leaders;
-pub use rack::racks;
-pub use replication::replication;
+
+/// Moves that a plan may make.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Strategy {
+    /// All replicas of the brokers `from` move to the brokers `to`, or to any others if that is empty.
+    Drain { from: BTreeSet<NodeId>, to: BTreeSet<NodeId> },
+    /// These brokers get their share. Others end with more replicas than they have only to separate racks.
+    Add(BTreeSet<NodeId>),
+    /// Replicas may move between all live brokers.
+    Rebalance,
+    /// Replicas are added or removed until each partition has so many, and at least one.
+    SetReplicationFactor(usize),
+    /// Replicas move only as far as that separates racks.
+    Racks,
+    /// Only the order of the replicas changes.
+    Leaders,
+}
+
+impl Strategy {
+    fn drains(&self, id: NodeId) -> bool {
+        matches!(self, Self::Drain { from, .. } if from.contains(&id))
+    }
+
+    fn named_brokers(&self) -> Vec<NodeId> {
+        match self {
+            Self::Drain { from, to } => from.iter().chain(to).copied().collect(),
+            Self::Add(new) => new.iter().copied().collect(),
+            Self::Rebalance | Self::SetReplicationFactor(_) | Self::Racks | Self::Leaders => Vec::new(),
+        }
+    }
+}
+
+/// Description of the plan to make.
+#[derive(Clone, Debug)]
+pub struct PlanRequest {
+    /// Moves that are allowed.
+    pub strategy: Strategy,
+    /// Topics that may change. `None` means all.
+    pub topics: Option<BTreeSet<String>>,
+    /// Measure that should become even.
+    pub measure: BalanceMeasure,
+    /// Limit of the bytes to copy.
+    pub max_bytes: Option<u64>,
+}
+
+impl From<Strategy> for PlanRequest {
+    /// Requests a plan for all topics, by count, and without a limit.
+    fn from(strategy: Strategy) -> Self {
+        Self { strategy, topics: None, measure: BalanceMeasure::Count, max_bytes: None }
+    }
+}
+
+/// Result of the planner.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Plan {
+    /// Partitions that change, sorted by name.
+    pub moves: Vec<Move>,
+    /// Goals that the plan misses.
+    pub caveats: Vec<Caveat>,
+}
+
+/// Returns the plan that comes closest to the goals with the moves that the request allows.
+pub fn plan(cluster: &PlanCluster, request: &PlanRequest) -> Result<Plan, PlanError> {
+    if let Some(unknown) =
+        request.strategy.named_brokers().into_iter().find(|id| !cluster.brokers.contains_key(id))
+    {
+        return Err(PlanError::UnknownBroker(unknown));
+    }
+    let scope = Scope::new(cluster, request);
+
+    let Layout { brokers, placements, .. } = replicas::place(&scope)?;
+    let mut lists = Vec::with_capacity(placements.len());
+    for (partition, placement) in scope.partitions.iter().zip(placements) {
+        lists.push(replicas::replica_list(&scope, &partition.state.replicas, &placement));
+    }
+    let shortened = request.max_bytes.and_then(|max_bytes| {
+        let moves = limit::shorten(&scope, &mut lists, max_bytes);
+        (moves > 0).then_some(Caveat::Shortened { moves, max_bytes })
+    });
+    leaders::order(&scope, &mut lists);
+    let shortfall = shortened.or_else(|| caveats::obstacle(&scope, &brokers, &lists).map(Caveat::Uneven));
+
+    let mut moves = Vec::new();
+    for (partition, to) in scope.partitions.iter().zip(lists) {
+        let PlanPartition { replicas: from, bytes, .. } = partition.state;
+        if to != *from {
+            moves.push(Move { partition: partition.name.clone(), from: from.clone(), to, bytes: *bytes });
+        }
+    }
+    let mut caveats = caveats::warnings(&scope, &moves);
+    caveats.extend(shortfall);
+    Ok(Plan { moves, caveats })
+}
 
 /// Measure to balance: the number of replicas per broker, or their bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -51,6 +140,8 @@ pub struct PlanBroker {
     pub is_usable: bool,
     /// True if none of its log directories takes new replicas (KIP-1066).
     pub is_cordoned: bool,
+    /// Bytes that a plan may copy to it. `None` if its free space is unknown.
+    pub room_bytes: Option<u64>,
 }
 
 /// Properties of a partition that matter for plans.
@@ -163,16 +254,6 @@ pub fn cost(moves: &[Move]) -> Cost {
 }
 
 impl PlanCluster {
-    /// Returns the brokers that may receive replicas.
-    fn usable(&self) -> BTreeSet<NodeId> {
-        self.brokers.iter().filter(|(_, broker)| broker.is_usable).map(|(id, _)| *id).collect()
-    }
-
-    /// Returns the brokers that take new replicas.
-    fn receivers(&self) -> BTreeSet<NodeId> {
-        self.usable().into_iter().filter(|id| !self.is_cordoned(*id)).collect()
-    }
-
     pub(super) fn is_cordoned(&self, node: NodeId) -> bool {
         self.brokers.get(&node).is_some_and(|broker| broker.is_cordoned)
     }
@@ -181,32 +262,11 @@ impl PlanCluster {
         self.brokers.get(&node)?.rack.as_deref()
     }
 
-    /// Returns an error if one of the brokers does not exist.
-    fn check(&self, brokers: &BTreeSet<NodeId>) -> Result<(), PlanError> {
-        match brokers.iter().find(|id| !self.brokers.contains_key(id)) {
-            Some(unknown) => Err(PlanError::UnknownBroker(*unknown)),
-            None => Ok(()),
-        }
+    /// Returns the number of replicas whose rack has an earlier replica of the list.
+    fn shared_racks(&self, replicas: &[NodeId]) -> usize {
+        let racks: Vec<&str> = replicas.iter().filter_map(|id| self.rack(*id)).collect();
+        (0..racks.len()).filter(|position| racks[..*position].contains(&racks[*position])).count()
     }
-
-    /// Returns the best broker for one more replica: one on an unused rack if possible, then the one with the lowest
-    /// load, then the one with the lowest id.
-    fn best(&self, taken: &[NodeId], among: &BTreeSet<NodeId>, load: &Load) -> Option<NodeId> {
-        let racks: BTreeSet<&str> = taken.iter().filter_map(|node| self.rack(*node)).collect();
-        let shares = |node: NodeId| self.rack(node).is_some_and(|rack| racks.contains(rack));
-        let free = among.iter().copied().filter(|node| !taken.contains(node));
-        free.min_by_key(|node| (shares(*node), load.of(*node), *node))
-    }
-}
-
-/// Returns the moves that lead from the current state to the requested replicas. Unchanged partitions are omitted.
-fn moves(plan_cluster: &PlanCluster, wanted: BTreeMap<TopicPartition, Vec<NodeId>>) -> Vec<Move> {
-    let changed = wanted.into_iter().filter_map(|(partition, to)| {
-        let now = plan_cluster.partitions.get(&partition)?;
-        let from = now.replicas.clone();
-        (from != to).then_some(Move { partition, from, to, bytes: now.bytes })
-    });
-    changed.collect()
 }
 
 #[cfg(test)]

@@ -1,0 +1,205 @@
+//! Goals that a finished plan misses, and the reasons.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use kr_placement::disks::EVEN_PERCENT;
+use kr_placement::layout::{BrokerIndex, BrokerLoad};
+use kr_text::count::counted;
+use kr_text::size::human_bytes;
+use kr_wire::ids::NodeId;
+
+use super::scope::Scope;
+use super::{BalanceMeasure, Move, Strategy, cost};
+
+/// Fact about a plan that its user should know before running it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Caveat {
+    /// So many moves were left out, because the plan may copy only so many bytes.
+    Shortened { moves: usize, max_bytes: u64 },
+    /// A broker that was named as a target is down or cordoned.
+    UnavailableTarget(NodeId),
+    /// A broker gets more than its disks have room for, because no other one can take it.
+    Overfull { broker: NodeId, incoming: u64, room: u64 },
+    /// A broker without a rack gets replicas, although others have racks.
+    UnknownRack(NodeId),
+    /// So many partitions end on fewer racks than they had.
+    FewerRacks(usize),
+    /// The brokers or some topics are not even afterwards.
+    Uneven(Obstacle),
+}
+
+/// Reason why a plan does not end even.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Obstacle {
+    /// The disks of this broker cannot take its share.
+    FullDisk(NodeId),
+    /// This broker is cordoned.
+    Cordon(NodeId),
+    /// This broker is down, and keeps its replicas.
+    DeadBroker(NodeId),
+    /// The racks have different numbers of brokers.
+    UnequalRacks,
+    /// The partitions are too large or too few to divide the bytes evenly.
+    PartitionSizes,
+    /// A drain moves only the replicas of its brokers.
+    DrainOnly,
+    /// The strategy, or the selection of topics, excludes the moves that would help.
+    AllowedMoves,
+}
+
+impl Caveat {
+    /// Returns true if the plan may do harm or is not what was asked for, rather than being imperfect.
+    pub fn is_warning(&self) -> bool {
+        !matches!(self, Self::Shortened { .. } | Self::Uneven(_))
+    }
+}
+
+impl fmt::Display for Caveat {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::Shortened { moves, max_bytes } => write!(
+                f,
+                "the result is not even or complete: the limit of {} leaves out {}; plan again after the run",
+                human_bytes(max_bytes),
+                counted(moves, "move")
+            ),
+            Self::UnavailableTarget(id) => write!(f, "broker {id} gets no replicas: it is down or cordoned"),
+            Self::Overfull { broker, incoming, room } => write!(
+                f,
+                "broker {broker} gets {}, but its disks have room for {}; free some space or add a broker first",
+                human_bytes(incoming),
+                human_bytes(room)
+            ),
+            Self::UnknownRack(id) => {
+                write!(f, "broker {id} has no broker.rack, so the plan treats it as a rack of its own")
+            }
+            Self::FewerRacks(partitions) => write!(
+                f,
+                "{} will be on fewer racks: no broker in another rack can take the replicas",
+                counted(partitions, "partition")
+            ),
+            Self::Uneven(obstacle) => write!(f, "the result is not even: {obstacle}"),
+        }
+    }
+}
+
+impl fmt::Display for Obstacle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::FullDisk(id) => write!(f, "the disks of broker {id} have no room for its share"),
+            Self::Cordon(id) => write!(f, "broker {id} is cordoned, and Kafka rejects every new replica list that contains it"),
+            Self::DeadBroker(id) => write!(f, "broker {id} is down, and keeps its replicas"),
+            Self::UnequalRacks => f.write_str("the racks have unequal numbers of brokers, and separate racks come first"),
+            Self::PartitionSizes => f.write_str("the partitions are too large or too few to divide the bytes evenly"),
+            Self::DrainOnly => f.write_str(
+                "a drain moves only the replicas of its brokers; once they are removed, use `kr reassign plan rebalance`",
+            ),
+            Self::AllowedMoves => f.write_str("that needs moves which this plan does not allow; see `kr reassign plan rebalance`"),
+        }
+    }
+}
+
+/// Returns the risks of the moves, and the targets that could not be used.
+pub fn warnings(scope: &Scope<'_>, moves: &[Move]) -> Vec<Caveat> {
+    let cluster = scope.cluster;
+    let mut caveats = Vec::new();
+    if let Strategy::Add(targets) | Strategy::Drain { to: targets, .. } = &scope.request.strategy {
+        let unavailable = targets.iter().filter(|id| !scope.is_usable(**id) || scope.is_cordoned(**id));
+        caveats.extend(unavailable.map(|id| Caveat::UnavailableTarget(*id)));
+    }
+
+    let has_racks = cluster.brokers.values().any(|broker| broker.rack.is_some());
+    for (id, incoming) in cost(moves).incoming {
+        let broker = &cluster.brokers[&id];
+        if let Some(room) = broker.room_bytes.filter(|room| incoming > *room) {
+            caveats.push(Caveat::Overfull { broker: id, incoming, room });
+        }
+        if has_racks && broker.rack.is_none() {
+            caveats.push(Caveat::UnknownRack(id));
+        }
+    }
+
+    // The rack of a dead broker may be unknown, and then nothing is known to be lost.
+    let comparable = moves
+        .iter()
+        .filter(|one| one.to.len() == one.from.len() && one.removing().all(|id| cluster.rack(id).is_some()));
+    let crowded =
+        comparable.filter(|one| cluster.shared_racks(&one.to) > cluster.shared_racks(&one.from)).count();
+    if crowded > 0 {
+        caveats.push(Caveat::FewerRacks(crowded));
+    }
+    caveats
+}
+
+/// Returns the reason why the planned lists are not even, or `None` if they are.
+pub fn obstacle(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]) -> Option<Obstacle> {
+    let request = scope.request;
+    let sharing: Vec<BrokerIndex> =
+        (0..brokers.len()).filter(|broker| brokers[*broker].takes_share).collect();
+    let is_even = |among: &[BrokerIndex]| match request.measure {
+        BalanceMeasure::Count => are_counts_even(scope, lists, among),
+        BalanceMeasure::Bytes => are_bytes_even(brokers, among),
+    };
+    if is_even(&sharing) {
+        return None;
+    }
+
+    let mut racks: BTreeMap<Option<usize>, Vec<BrokerIndex>> = BTreeMap::new();
+    for &broker in &sharing {
+        racks.entry(brokers[broker].rack).or_default().push(broker);
+    }
+    let are_racks_unequal = racks.values().any(|rack| rack.len() * racks.len() != sharing.len());
+    let selected = scope.partitions.iter().filter(|partition| partition.is_selected);
+    let largest = selected.filter_map(|partition| partition.state.bytes).max().unwrap_or(0);
+    let full = brokers.iter().position(|load| load.is_receiver && !load.has_room(largest.into()));
+    let cordoned =
+        scope.broker_ids.iter().find(|id| scope.is_cordoned(**id) && !request.strategy.drains(**id));
+    let dead = scope.broker_ids.iter().find(|id| !scope.is_usable(**id));
+
+    if let Some(broker) = full {
+        return Some(Obstacle::FullDisk(scope.broker_ids[broker]));
+    }
+    if let Some(id) = cordoned {
+        return Some(Obstacle::Cordon(*id));
+    }
+    if are_racks_unequal && racks.values().all(|rack| is_even(rack)) {
+        return Some(Obstacle::UnequalRacks);
+    }
+    Some(match (&request.strategy, request.measure) {
+        (Strategy::Drain { .. }, _) => Obstacle::DrainOnly,
+        (Strategy::Rebalance, BalanceMeasure::Count) => {
+            dead.map_or(Obstacle::UnequalRacks, |id| Obstacle::DeadBroker(*id))
+        }
+        (Strategy::Rebalance, BalanceMeasure::Bytes) if request.topics.is_none() => Obstacle::PartitionSizes,
+        _ => Obstacle::AllowedMoves,
+    })
+}
+
+/// Returns true if these brokers differ by at most one in each selected topic, and in total unless topics are selected.
+fn are_counts_even(scope: &Scope<'_>, lists: &[Vec<NodeId>], among: &[BrokerIndex]) -> bool {
+    let counted_replicas = if scope.request.strategy == Strategy::Leaders { 1 } else { usize::MAX };
+    let is_even = |lists: &[Vec<NodeId>]| {
+        let mut counts = vec![0; scope.broker_ids.len()];
+        for id in lists.iter().flat_map(|list| list.iter().take(counted_replicas)) {
+            counts[scope.index_of(*id)] += 1;
+        }
+        let fewest = among.iter().map(|broker| counts[*broker]).min().unwrap_or(0);
+        among.iter().all(|broker| counts[*broker] <= fewest + 1)
+    };
+
+    let mut start = 0;
+    for topic in scope.partitions.chunk_by(|one, next| one.topic == next.topic) {
+        if topic.len() > 1 && topic[0].is_selected && !is_even(&lists[start..start + topic.len()]) {
+            return false;
+        }
+        start += topic.len();
+    }
+    scope.request.topics.is_some() || is_even(lists)
+}
+
+fn are_bytes_even(brokers: &[BrokerLoad], among: &[BrokerIndex]) -> bool {
+    let bytes = || among.iter().map(|broker| brokers[*broker].bytes);
+    let mean = bytes().sum::<i128>() / among.len().max(1) as i128;
+    bytes().all(|bytes| (bytes - mean).abs() * 100 <= mean * EVEN_PERCENT)
+}

@@ -1,0 +1,191 @@
+//! Chooses the brokers of each partition. This is the only place that knows which moves a strategy allows.
+
+use std::cmp::Reverse;
+
+use kr_placement::layout::{
+    BrokerIndex, BrokerLoad, CHANGE, Layout, PREFERENCE, Penalty, Placement, UNAVAILABLE, UNWANTED,
+};
+use kr_placement::{chains, disks};
+use kr_wire::ids::NodeId;
+
+use super::scope::{Scope, ScopedPartition};
+use super::{BalanceMeasure, PlanError, Strategy};
+
+/// Returns the best layout of the replicas that the request allows.
+pub fn place(scope: &Scope<'_>) -> Result<Layout, PlanError> {
+    let mut layout = Layout::new(scope.broker_ids.iter().map(|id| broker_load(scope, *id)).collect());
+    for partition in &scope.partitions {
+        layout.push(placement(scope, partition));
+    }
+    add_missing_replicas(scope, &mut layout)?;
+
+    let is_for_racks = scope.request.strategy == Strategy::Racks;
+    let copy_penalty = if is_for_racks { UNWANTED } else { CHANGE };
+    match scope.request.measure {
+        BalanceMeasure::Count => {
+            if matches!(scope.request.strategy, Strategy::Add(_)) {
+                let_old_brokers_exchange(scope, &mut layout);
+            }
+            layout.copy_penalty = copy_penalty;
+            chains::minimise_penalty(&mut layout);
+            disks::break_ties(&mut layout);
+        }
+        BalanceMeasure::Bytes => {
+            // Uneven counts justify no copy. They only spread the copies that are needed anyway.
+            layout.copy_penalty = UNWANTED;
+            chains::minimise_penalty(&mut layout);
+            layout.copy_penalty = copy_penalty;
+            disks::balance(&mut layout);
+        }
+    }
+    Ok(layout)
+}
+
+/// Lets the other brokers get copies too, as long as none grows. Topics and totals cannot always be even without that.
+fn let_old_brokers_exchange(scope: &Scope<'_>, layout: &mut Layout) {
+    if !layout.brokers.iter().any(|load| load.is_receiver) {
+        return;
+    }
+    for (load, &id) in layout.brokers.iter_mut().zip(&scope.broker_ids) {
+        // An empty broker may have been drained.
+        if !load.is_receiver && load.count > 0 && load.takes_share && !scope.is_cordoned(id) {
+            load.is_receiver = true;
+            load.max_count = Some(load.count);
+        }
+    }
+}
+
+fn broker_load(scope: &Scope<'_>, id: NodeId) -> BrokerLoad {
+    let broker = &scope.cluster.brokers[&id];
+    let takes_share = broker.is_usable && !scope.request.strategy.drains(id);
+    let is_target = match &scope.request.strategy {
+        Strategy::Drain { to, .. } => to.is_empty() || to.contains(&id),
+        Strategy::Add(new) => new.contains(&id),
+        Strategy::Racks => broker.rack.is_some(),
+        Strategy::Rebalance | Strategy::SetReplicationFactor(_) => true,
+        Strategy::Leaders => false,
+    };
+
+    // The first broker of a rack stands for it.
+    let rack =
+        scope.cluster.brokers.values().position(|other| other.rack.is_some() && other.rack == broker.rack);
+    BrokerLoad {
+        rack,
+        takes_share,
+        is_receiver: is_target && takes_share && !broker.is_cordoned,
+        room: broker.room_bytes.map(i128::from),
+        ..BrokerLoad::default()
+    }
+}
+
+/// Returns the replicas of a partition, without those that must go.
+fn placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>) -> Placement {
+    let replicas = &partition.state.replicas;
+    let wanted = scope.wanted_replicas(partition);
+    let is_shrinking = wanted < replicas.len();
+    let mut placement = Placement {
+        group: partition.topic,
+        may_copy: !is_shrinking,
+        // Never zero, so that a plan by bytes spreads an empty cluster too.
+        bytes: partition.state.bytes.unwrap_or(0).max(1).into(),
+        ..Placement::default()
+    };
+
+    for (position, &id) in replicas.iter().enumerate() {
+        if partition.is_selected && scope.request.strategy.drains(id) {
+            continue;
+        }
+
+        let broker = scope.index_of(id);
+        let preference = if position == 0 { -PREFERENCE } else { 0 };
+        if is_shrinking {
+            placement.homes.push((broker, preference + penalty_of_keeping(scope, partition, id)));
+        } else if may_move(scope, partition, id) {
+            placement.homes.push((broker, preference));
+        } else {
+            placement.pinned.push(broker);
+        }
+        if position < wanted {
+            placement.holders.push(broker);
+        }
+    }
+    placement
+}
+
+/// Returns true if a replica that could stay may move to another broker.
+fn may_move(scope: &Scope<'_>, partition: &ScopedPartition<'_>, id: NodeId) -> bool {
+    if !partition.is_selected {
+        return false;
+    }
+    let mut others = partition.state.replicas.iter().filter(|other| **other != id);
+    match scope.request.strategy {
+        Strategy::Drain { .. } | Strategy::SetReplicationFactor(_) | Strategy::Leaders => false,
+        Strategy::Racks => true,
+        // A broker that is down may only be restarting. Kafka rejects a new list that keeps a cordoned broker.
+        Strategy::Add(_) | Strategy::Rebalance => {
+            partition.is_online && scope.is_usable(id) && !others.any(|other| scope.is_cordoned(*other))
+        }
+    }
+}
+
+/// Ranks the replicas of a partition that loses some: dead ones go first, then those that are out of sync.
+fn penalty_of_keeping(scope: &Scope<'_>, partition: &ScopedPartition<'_>, id: NodeId) -> Penalty {
+    let mut penalty = 0;
+    if !scope.is_usable(id) {
+        penalty += 2 * UNAVAILABLE;
+    }
+    if !partition.state.isr.contains(&id) {
+        penalty += UNAVAILABLE;
+    }
+    if scope.is_cordoned(id) {
+        penalty += UNWANTED;
+    }
+    penalty
+}
+
+/// Gives each partition its number of replicas. Large ones come first, while the disks still have room.
+fn add_missing_replicas(scope: &Scope<'_>, layout: &mut Layout) -> Result<(), PlanError> {
+    let mut missing = Vec::new();
+    for (index, (partition, placement)) in scope.partitions.iter().zip(&layout.placements).enumerate() {
+        for _ in placement.holders.len()..scope.wanted_replicas(partition) {
+            missing.push((Reverse(placement.bytes), index));
+        }
+    }
+    missing.sort_unstable();
+
+    for (_, index) in missing {
+        let Some(broker) = best_receiver(layout, index) else {
+            let partition = &scope.partitions[index];
+            return Err(PlanError::TooFew {
+                partition: partition.name.clone(),
+                wanted: scope.wanted_replicas(partition),
+                usable: layout.placements[index].holders.len(),
+            });
+        };
+        layout.assign(index, broker);
+    }
+    Ok(())
+}
+
+/// Returns the best broker for one more replica. It lacks the room only if all do.
+fn best_receiver(layout: &Layout, partition: usize) -> Option<BrokerIndex> {
+    let placement = &layout.placements[partition];
+    let is_free = |broker: &usize| layout.brokers[*broker].is_receiver && !placement.holders.contains(broker);
+    (0..layout.brokers.len()).filter(is_free).min_by_key(|&broker| {
+        let is_full = !layout.brokers[broker].has_room(placement.bytes);
+        (is_full, layout.assignment_penalty(partition, broker), layout.tie_breaker(partition, broker))
+    })
+}
+
+/// Returns the new replica list of a partition. A new replica takes the position of the one that it replaces.
+pub fn replica_list(scope: &Scope<'_>, before: &[NodeId], placement: &Placement) -> Vec<NodeId> {
+    let holders = || placement.holders.iter().map(|broker| scope.broker_ids[*broker]);
+    let mut added = holders().filter(|id| !before.contains(id));
+
+    let mut list = Vec::with_capacity(placement.holders.len());
+    for &id in before {
+        list.extend(holders().find(|holder| *holder == id).or_else(|| added.next()));
+    }
+    list.extend(added);
+    list
+}
