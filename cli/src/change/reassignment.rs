@@ -8,7 +8,7 @@ use kr_client::Client;
 use kr_client::safety::Operation;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionEnvironment;
-use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanRequest};
+use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanError, PlanRequest};
 use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
 
 use crate::context::Context;
@@ -68,7 +68,13 @@ pub async fn add_elections(client: &Client, step: &mut ReplicaMoves, context: &m
             Err(error) => error.to_string(),
         },
     };
-    context.warn(&format!("warning: {}", not_elected(&step.elections, &reason)));
+    let message = not_elected(&step.elections, &reason);
+    // The user has chosen not to wait, so nothing is wrong.
+    if step.how.only_starts {
+        context.note(&message);
+    } else {
+        context.warn(&format!("warning: {message}"));
+    }
     step.elections.clear();
 }
 
@@ -96,9 +102,13 @@ pub fn make_plan(
     context: &mut Context,
 ) -> Result<Plan, CliError> {
     let mut plan = plan::plan(cluster, request).map_err(|error| {
-        CliError::failed("cannot create the plan")
-            .caused_by(error)
-            .hint("list the brokers with `kr broker list`")
+        let hint = match error {
+            PlanError::UnknownBroker(_) => "list the brokers with `kr broker list`",
+            PlanError::TooFew { .. } => {
+                "start or add a broker, or use a lower replication factor; see `kr broker list`"
+            }
+        };
+        CliError::failed("cannot create the plan").caused_by(error).hint(hint)
     })?;
     for warning in plan.caveats.extract_if(.., |caveat| caveat.is_warning()) {
         context.warn(&format!("warning: {warning}"));

@@ -198,9 +198,11 @@ fn set_rf_drops_dead_replicas_first() {
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2"]).page(), @r#"
     [exit 0]
     TOPIC   PARTITION  FROM   TO   TO COPY  OUTCOME
-    orders          0  9,1,2  1,2        -  started
+    orders          0  9,1,2  2,1        -  started
     orders          1  9,1,2  1,2        -  started
     [stderr]
+    warning: broker 9 is down, so the plan takes partitions from it; if it will return, plan again then
+    the planned leader is not elected for 1 partition: this command does not wait for the moves; later, run `kr partition leaders elect --preferred --topic orders`
     warning: afterwards, topic orders: replication factor equals min.insync.replicas (replication factor 2, min.insync.replicas 2; check P07)
     "#);
     let ran = kr_on(&cluster, &["topic", "set-rf", "orders", "1", "--dry-run"]);

@@ -92,7 +92,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let is_throttled = async || find_throttles(&client).await.is_ok_and(|(found, _)| !found.is_empty());
     if !args.change.dry_run && !under_way.is_empty() && is_throttled().await {
-        context.note("replication is still throttled; see `kr throttle list`");
+        context.note("replication is still throttled; see `kr throttle list`, and end that with `kr throttle clear --stale`");
     }
     context.show(&report)
 }

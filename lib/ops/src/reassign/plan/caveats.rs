@@ -9,14 +9,17 @@ use kr_text::count::counted;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
+use super::moves::{Move, cost};
+use super::request::{BalanceMeasure, Strategy};
 use super::scope::Scope;
-use super::{BalanceMeasure, Move, Strategy, cost};
 
 /// Fact about a plan that its user should know before running it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caveat {
-    /// So many moves were left out, because the plan may copy only so many bytes.
-    Shortened { moves: usize, max_bytes: u64 },
+    /// So many moves were left out, because the plan may copy only so many bytes. The largest copies `largest_bytes`.
+    Shortened { moves: usize, max_bytes: u64, largest_bytes: u64 },
+    /// A broker that is down loses replicas or preferred leaderships, although it is not being drained.
+    DeadGiver(NodeId),
     /// A broker that was named as a target is down or cordoned.
     UnavailableTarget(NodeId),
     /// A broker gets more than its disks have room for, because no other one can take it.
@@ -36,7 +39,7 @@ pub enum Obstacle {
     FullDisk(NodeId),
     /// This broker is cordoned.
     Cordon(NodeId),
-    /// This broker is down, and keeps its replicas.
+    /// This broker is down.
     DeadBroker(NodeId),
     /// The racks have different numbers of brokers.
     UnequalRacks,
@@ -58,11 +61,17 @@ impl Caveat {
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            Self::Shortened { moves, max_bytes } => write!(
+            Self::Shortened { moves, max_bytes, largest_bytes } => {
+                write!(f, "the limit of {} leaves out {}; ", human_bytes(max_bytes), counted(moves, "move"))?;
+                if largest_bytes > max_bytes {
+                    write!(f, "raise it, because the largest alone copies {}", human_bytes(largest_bytes))
+                } else {
+                    f.write_str("for an even result, plan again after the run")
+                }
+            }
+            Self::DeadGiver(id) => write!(
                 f,
-                "the result is not even or complete: the limit of {} leaves out {}; plan again after the run",
-                human_bytes(max_bytes),
-                counted(moves, "move")
+                "broker {id} is down, so the plan takes partitions from it; if it will return, plan again then"
             ),
             Self::UnavailableTarget(id) => write!(f, "broker {id} gets no replicas: it is down or cordoned"),
             Self::Overfull { broker, incoming, room } => write!(
@@ -89,7 +98,7 @@ impl fmt::Display for Obstacle {
         match self {
             Self::FullDisk(id) => write!(f, "the disks of broker {id} have no room for its share"),
             Self::Cordon(id) => write!(f, "broker {id} is cordoned, and Kafka rejects every new replica list that contains it"),
-            Self::DeadBroker(id) => write!(f, "broker {id} is down, and keeps its replicas"),
+            Self::DeadBroker(id) => write!(f, "broker {id} is down; start it, or drain it"),
             Self::UnequalRacks => f.write_str("the racks have unequal numbers of brokers, and separate racks come first"),
             Self::PartitionSizes => f.write_str("the partitions are too large or too few to divide the bytes evenly"),
             Self::DrainOnly => f.write_str(
@@ -107,6 +116,15 @@ pub fn warnings(scope: &Scope<'_>, moves: &[Move]) -> Vec<Caveat> {
     if let Strategy::Add(targets) | Strategy::Drain { to: targets, .. } = &scope.request.strategy {
         let unavailable = targets.iter().filter(|id| !scope.is_usable(**id) || scope.is_cordoned(**id));
         caveats.extend(unavailable.map(|id| Caveat::UnavailableTarget(*id)));
+    }
+
+    for &id in
+        scope.broker_ids.iter().filter(|id| !scope.is_usable(**id) && !scope.request.strategy.drains(**id))
+    {
+        let is_demoted = |one: &Move| one.from.first() == Some(&id) && one.to.first() != Some(&id);
+        if moves.iter().any(|one| is_demoted(one) || one.removing().any(|removed| removed == id)) {
+            caveats.push(Caveat::DeadGiver(id));
+        }
     }
 
     let has_racks = cluster.brokers.values().any(|broker| broker.rack.is_some());
@@ -155,7 +173,11 @@ pub fn obstacle(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]
     let full = brokers.iter().position(|load| load.is_receiver && !load.has_room(largest.into()));
     let cordoned =
         scope.broker_ids.iter().find(|id| scope.is_cordoned(**id) && !request.strategy.drains(**id));
-    let dead = scope.broker_ids.iter().find(|id| !scope.is_usable(**id));
+    let has_replicas = |id| scope.partitions.iter().any(|partition| partition.state.replicas.contains(id));
+    let dead = scope
+        .broker_ids
+        .iter()
+        .find(|&id| !scope.is_usable(*id) && !request.strategy.drains(*id) && has_replicas(id));
 
     if let Some(broker) = full {
         return Some(Obstacle::FullDisk(scope.broker_ids[broker]));
@@ -166,12 +188,17 @@ pub fn obstacle(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]
     if are_racks_unequal && racks.values().all(|rack| is_even(rack)) {
         return Some(Obstacle::UnequalRacks);
     }
+    if let Some(id) = dead {
+        return Some(Obstacle::DeadBroker(*id));
+    }
     Some(match (&request.strategy, request.measure) {
         (Strategy::Drain { .. }, _) => Obstacle::DrainOnly,
-        (Strategy::Rebalance, BalanceMeasure::Count) => {
-            dead.map_or(Obstacle::UnequalRacks, |id| Obstacle::DeadBroker(*id))
+        (Strategy::Rebalance, BalanceMeasure::Count) => Obstacle::UnequalRacks,
+        (Strategy::Rebalance | Strategy::Add(_), BalanceMeasure::Bytes)
+            if request.topics.is_none() && sharing.iter().all(|broker| brokers[*broker].is_receiver) =>
+        {
+            Obstacle::PartitionSizes
         }
-        (Strategy::Rebalance, BalanceMeasure::Bytes) if request.topics.is_none() => Obstacle::PartitionSizes,
         _ => Obstacle::AllowedMoves,
     })
 }

@@ -11,7 +11,7 @@ use kr_text::whole::Whole;
 use kr_wire::ids::{NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 
-use super::Move;
+use super::moves::Move;
 use crate::reassign::ids;
 
 /// Reason why a plan file cannot be used.

@@ -6,7 +6,7 @@ use kr_placement::chains;
 use kr_placement::layout::{BrokerLoad, CHANGE, Layout, PREFERENCE, Penalty, Placement, UNAVAILABLE};
 use kr_wire::ids::NodeId;
 
-use super::Strategy;
+use super::request::Strategy;
 use super::scope::{Scope, ScopedPartition};
 
 const LEADER: usize = 0;

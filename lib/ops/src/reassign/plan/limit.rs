@@ -3,13 +3,14 @@
 use kr_placement::layout::scatter;
 use kr_wire::ids::NodeId;
 
+use super::caveats::Caveat;
 use super::scope::Scope;
 
 /// Resolution of a move's position among those of its topic.
 const STEPS: usize = 1 << 16;
 
-/// Returns the planned lists that exceed the limit to their present state, and counts them. Moves of unknown size stay.
-pub fn shorten(scope: &Scope<'_>, lists: &mut [Vec<NodeId>], max_bytes: u64) -> usize {
+/// Returns the planned lists that exceed the limit to their present state. Moves of unknown size stay.
+pub fn shorten(scope: &Scope<'_>, lists: &mut [Vec<NodeId>], max_bytes: u64) -> Option<Caveat> {
     let before = |index: usize| &scope.partitions[index].state.replicas;
     let changed: Vec<usize> = (0..lists.len()).filter(|index| lists[*index] != *before(*index)).collect();
 
@@ -26,7 +27,7 @@ pub fn shorten(scope: &Scope<'_>, lists: &mut [Vec<NodeId>], max_bytes: u64) -> 
     queue.sort_unstable();
 
     let mut remaining = max_bytes;
-    let mut left_out = 0;
+    let mut left_out = Vec::new();
     for (.., index) in queue {
         let copies = lists[index].iter().filter(|id| !before(index).contains(id)).count();
         let bytes = scope.partitions[index].state.bytes.unwrap_or(0).saturating_mul(copies as u64);
@@ -34,8 +35,8 @@ pub fn shorten(scope: &Scope<'_>, lists: &mut [Vec<NodeId>], max_bytes: u64) -> 
             remaining -= bytes;
         } else {
             lists[index].clone_from(before(index));
-            left_out += 1;
+            left_out.push(bytes);
         }
     }
-    left_out
+    Some(Caveat::Shortened { moves: left_out.len(), max_bytes, largest_bytes: *left_out.iter().max()? })
 }

@@ -8,8 +8,8 @@ use kr_placement::layout::{
 use kr_placement::{chains, disks};
 use kr_wire::ids::NodeId;
 
+use super::request::{BalanceMeasure, PlanError, Strategy};
 use super::scope::{Scope, ScopedPartition};
-use super::{BalanceMeasure, PlanError, Strategy};
 
 /// Returns the best layout of the replicas that the request allows.
 pub fn place(scope: &Scope<'_>) -> Result<Layout, PlanError> {
@@ -18,14 +18,14 @@ pub fn place(scope: &Scope<'_>) -> Result<Layout, PlanError> {
         layout.push(placement(scope, partition));
     }
     add_missing_replicas(scope, &mut layout)?;
+    if matches!(scope.request.strategy, Strategy::Add(_)) {
+        let_old_brokers_receive(scope, &mut layout);
+    }
 
     let is_for_racks = scope.request.strategy == Strategy::Racks;
     let copy_penalty = if is_for_racks { UNWANTED } else { CHANGE };
     match scope.request.measure {
         BalanceMeasure::Count => {
-            if matches!(scope.request.strategy, Strategy::Add(_)) {
-                let_old_brokers_exchange(scope, &mut layout);
-            }
             layout.copy_penalty = copy_penalty;
             chains::minimise_penalty(&mut layout);
             disks::break_ties(&mut layout);
@@ -41,8 +41,8 @@ pub fn place(scope: &Scope<'_>) -> Result<Layout, PlanError> {
     Ok(layout)
 }
 
-/// Lets the other brokers get copies too, as long as none grows. Topics and totals cannot always be even without that.
-fn let_old_brokers_exchange(scope: &Scope<'_>, layout: &mut Layout) {
+/// Lets the other brokers get copies too, because an even result can need that. By count, they only exchange replicas.
+fn let_old_brokers_receive(scope: &Scope<'_>, layout: &mut Layout) {
     if !layout.brokers.iter().any(|load| load.is_receiver) {
         return;
     }
@@ -50,7 +50,7 @@ fn let_old_brokers_exchange(scope: &Scope<'_>, layout: &mut Layout) {
         // An empty broker may have been drained.
         if !load.is_receiver && load.count > 0 && load.takes_share && !scope.is_cordoned(id) {
             load.is_receiver = true;
-            load.max_count = Some(load.count);
+            load.max_count = (scope.request.measure == BalanceMeasure::Count).then_some(load.count);
         }
     }
 }
@@ -154,7 +154,7 @@ fn add_missing_replicas(scope: &Scope<'_>, layout: &mut Layout) -> Result<(), Pl
     missing.sort_unstable();
 
     for (_, index) in missing {
-        let Some(broker) = best_receiver(layout, index) else {
+        let Some(broker) = best_receiver(scope, layout, index) else {
             let partition = &scope.partitions[index];
             return Err(PlanError::TooFew {
                 partition: partition.name.clone(),
@@ -168,12 +168,19 @@ fn add_missing_replicas(scope: &Scope<'_>, layout: &mut Layout) -> Result<(), Pl
 }
 
 /// Returns the best broker for one more replica. It lacks the room only if all do.
-fn best_receiver(layout: &Layout, partition: usize) -> Option<BrokerIndex> {
+fn best_receiver(scope: &Scope<'_>, layout: &Layout, partition: usize) -> Option<BrokerIndex> {
     let placement = &layout.placements[partition];
     let is_free = |broker: &usize| layout.brokers[*broker].is_receiver && !placement.holders.contains(broker);
     (0..layout.brokers.len()).filter(is_free).min_by_key(|&broker| {
         let is_full = !layout.brokers[broker].has_room(placement.bytes);
-        (is_full, layout.assignment_penalty(partition, broker), layout.tie_breaker(partition, broker))
+        // A replica that a running reassignment is about to remove still has the data.
+        let is_in_sync = scope.partitions[partition].state.isr.contains(&scope.broker_ids[broker]);
+        (
+            is_full,
+            layout.assignment_penalty(partition, broker),
+            !is_in_sync,
+            layout.tie_breaker(partition, broker),
+        )
     })
 }
 

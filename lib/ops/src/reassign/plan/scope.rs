@@ -4,7 +4,8 @@ use kr_client::admin::TopicPartition;
 use kr_placement::layout::BrokerIndex;
 use kr_wire::ids::NodeId;
 
-use super::{PlanCluster, PlanPartition, PlanRequest, Strategy};
+use super::cluster::{PlanCluster, PlanPartition};
+use super::request::{PlanRequest, Strategy};
 
 /// Input of every step of the planner.
 pub struct Scope<'a> {

@@ -202,9 +202,7 @@ proptest! {
                 let allowed = allowed_sets(&cluster, &request.strategy, from);
                 prop_assert!(allowed.contains(&sorted), "{:?}", request);
                 let fewest_pairs = allowed.iter().map(|other| pairs_in_a_rack(&racks, other)).min().unwrap();
-                // By bytes, `add` gives copies only to the new brokers.
-                let max_pairs = if is_by_bytes && matches!(request.strategy, Add(_)) { pairs_in_a_rack(&racks, from) } else { fewest_pairs };
-                prop_assert!(pairs_in_a_rack(&racks, to) <= max_pairs, "{:?}", request);
+                prop_assert!(pairs_in_a_rack(&racks, to) == fewest_pairs, "{:?}", request);
                 prop_assert!(!has_topics || &*partition.topic == "t0");
             }
             let after = executed(&cluster, &planned.moves);

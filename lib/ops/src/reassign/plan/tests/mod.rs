@@ -319,7 +319,11 @@ fn limit_is_shared_by_all_topics() {
     let moves = moves(&cluster, limited(850));
 
     assert_eq!(counts(moves.iter().flat_map(|one| one.adding().map(|_| &one.partition.topic))), [2; 4]);
-    assert_eq!(caveats(&cluster, limited(850)), [Caveat::Shortened { moves: 28, max_bytes: 850 }]);
+    assert_eq!(
+        caveats(&cluster, limited(850)),
+        [Caveat::Shortened { moves: 28, max_bytes: 850, largest_bytes: 100 }]
+    );
+    assert!(caveats(&cluster, limited(99))[0].to_string().ends_with("the largest alone copies 100 B"));
     assert_eq!(caveats(&cluster, limited(3600)), []);
 }
 
@@ -397,4 +401,28 @@ fn second_plan_is_empty_when_chains_depend_on_each_other() {
     }
 
     assert_eq!(moves(&executed(&cluster, &moves(&cluster, Rebalance)), Rebalance), []);
+}
+
+#[test]
+fn plan_that_takes_from_a_dead_broker_warns_unless_it_is_a_drain() {
+    let mut cluster = grown_cluster(|_| 100);
+    broker(&mut cluster, 1).is_usable = false;
+
+    for strategy in [Leaders, SetReplicationFactor(2)] {
+        assert_eq!(
+            caveats(&cluster, strategy),
+            [Caveat::DeadGiver(NodeId(1)), Caveat::Uneven(Obstacle::DeadBroker(NodeId(1)))]
+        );
+    }
+    assert_eq!(caveats(&cluster, Rebalance), []);
+    assert_eq!(caveats(&cluster, drain(&[1])), []);
+}
+
+#[test]
+fn add_by_bytes_also_fills_a_light_broker_but_no_empty_one() {
+    let mut cluster = plan_cluster(&[(1, "-"), (2, "-"), (3, "-")], &[&[1][..]; 29]);
+    assert!(moves(&cluster, by_bytes(Add(set(&[3])))).iter().all(|one| one.to == nodes(&[3])));
+
+    push(&mut cluster, "t", &[2], 100);
+    assert_eq!(counts(moves(&cluster, by_bytes(Add(set(&[3])))).iter().map(|one| one.to[0])), [9, 10]);
 }
