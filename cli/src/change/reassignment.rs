@@ -8,7 +8,7 @@ use kr_client::Client;
 use kr_client::safety::Operation;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionEnvironment;
-use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanError, PlanRequest};
+use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanError, PlanRequest, Strategy};
 use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
 
 use crate::context::Context;
@@ -102,8 +102,12 @@ pub fn make_plan(
     context: &mut Context,
 ) -> Result<Plan, CliError> {
     let mut plan = plan::plan(cluster, request).map_err(|error| {
+        let names_targets = matches!(&request.strategy, Strategy::Drain { to, .. } if !to.is_empty());
         let hint = match error {
             PlanError::UnknownBroker(_) => "list the brokers with `kr broker list`",
+            PlanError::TooFew { .. } if names_targets => {
+                "name more brokers with --to, or leave that option out"
+            }
             PlanError::TooFew { .. } => {
                 "start or add a broker, or use a lower replication factor; see `kr broker list`"
             }
