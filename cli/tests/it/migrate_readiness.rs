@@ -192,3 +192,60 @@ fn values_of_a_helm_chart_get_the_way_to_a_check() {
         ran.page()
     );
 }
+
+#[test]
+fn release_without_patch_number_is_ready_and_has_no_invented_bugs() {
+    let cluster = Offline::with("server.properties", BROKER);
+    for release in ["3.9", "7.9"] {
+        let item = cluster.prepare(&[VOTERS, "--release", release]);
+        assert_eq!(item["verdict"], "ready");
+        assert!(!item["findings"].to_string().contains(".9.0"), "{item}");
+    }
+
+    assert!(cluster.run(&["check", "--release=3.9.0"]).stdout.contains("V05"));
+    assert_eq!(cluster.run(&["check", "--release=3"]).code, 2);
+}
+
+#[test]
+fn old_release_is_the_blocker_instead_of_the_generated_files() {
+    let cluster = Offline::with("server.properties", &format!("{BROKER}inter.broker.protocol.version=3.7\n"));
+    let item = cluster.prepare(&[VOTERS, "--release=3.7.0"]);
+    assert_eq!(item["obstacle"], "upgrade");
+    assert!(!item["findings"].to_string().contains("B21"), "{item}");
+
+    let page = cluster.run(&["check", "--release=3.7.0"]).stdout;
+    assert!(page.contains("V01    blocker") && !page.contains("B21"), "{page}");
+}
+
+#[test]
+fn ready_cluster_with_older_protocol_gets_no_upgrade_route() {
+    let cluster = Offline::with("server.properties", &format!("{BROKER}inter.broker.protocol.version=3.6\n"));
+    let ran = cluster.run(&["prepare", &cluster.path("m"), VOTERS, "--release=3.9.2"]);
+    assert!(ran.code == 0 && !ran.stdout.contains("Route"), "{}", ran.page());
+}
+
+#[test]
+fn watch_and_rollback_plan_take_the_folder() {
+    let cluster = Offline::with("server.properties", BROKER);
+    cluster.prepare(&[VOTERS, "--release=3.9.2"]);
+    let folder = cluster.path("m");
+
+    let watch = kr(&["migrate", "watch", &folder, "--for=1ms"]);
+    assert!(watch.code == 0 && watch.stdout.contains("phase"), "{}", watch.page());
+    let plan = kr(&["migrate", "rollback", "plan", &folder, "--from=dual-write"]);
+    assert!(plan.code == 0 && plan.stdout.contains("3003"), "{}", plan.page());
+}
+
+#[test]
+fn dry_run_of_a_file_checks_it_and_names_the_next_command() {
+    let cluster = Offline::with("server.properties", BROKER);
+    let file = cluster.path("server.properties");
+
+    let alone = kr(&["migrate", "dry-run", &file]);
+    assert_eq!(alone.code, 1, "{}", alone.page());
+    assert!(alone.stderr.contains(&format!("dry-run --properties {file} --zookeeper")), "{}", alone.page());
+    assert_eq!(kr(&["migrate", "dry-run", &file, "--zk-dump", &cluster.path("zk.json")]).code, 0);
+
+    let old = Offline::with_image("confluentinc/cp-kafka:6.2.0");
+    assert_eq!(kr(&["migrate", "dry-run", &old.path("compose.yml")]).code, 3);
+}

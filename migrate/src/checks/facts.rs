@@ -52,6 +52,8 @@ pub struct Facts<'a> {
     pub certificates: &'a [Certificate],
     /// The release that all nodes run, if specified.
     pub release: Option<Release>,
+    /// True if only the line of that release was given. Its patch number is then 0.
+    pub is_patch_unknown: bool,
     /// Differences between the folder of the migration and its inputs.
     pub outdated: &'a [Symptom],
     /// Settings that the generated files still need from the operator.
@@ -89,6 +91,7 @@ impl<'a> Facts<'a> {
             texts: &[],
             certificates: &[],
             release: None,
+            is_patch_unknown: false,
             outdated: &[],
             unfinished: &[],
             jaas: JaasFiles::NONE,
@@ -119,7 +122,7 @@ impl<'a> Facts<'a> {
             Input::Mounts => self.mounts.is_some(),
             Input::Nodes => !self.nodes.is_empty(),
             Input::Release => self.release.is_some() || has_releases() || !self.nodes.is_empty(),
-            Input::PatchRelease => self.release.is_some() || has_releases(),
+            Input::PatchRelease => (self.release.is_some() && !self.is_patch_unknown) || has_releases(),
             Input::ZkServers => !self.zk_servers.is_empty(),
             Input::Logs => self.logs.is_some(),
             Input::Texts => !self.texts.is_empty(),

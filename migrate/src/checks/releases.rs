@@ -71,7 +71,10 @@ pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
 /// Like [`exact`], with the numbers of the distribution.
 pub(super) fn named(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     let mut found: BTreeMap<Release, Vec<String>> = BTreeMap::new();
-    if let Some(release) = facts.release {
+    let mut logged = facts.logs.iter().flat_map(|logs| &logs.releases);
+    let is_completed_by_logs = facts.is_patch_unknown
+        && logged.any(|(_, release)| facts.release.map(Release::line) == Some(release.line()));
+    if let Some(release) = facts.release.filter(|_| !is_completed_by_logs) {
         found.entry(release).or_default().push("all nodes".to_owned());
     }
     for (file, release) in facts.logs.iter().flat_map(|logs| &logs.releases) {
@@ -92,6 +95,9 @@ fn old(facts: &Facts<'_>) -> Vec<Symptom> {
             symptom.evidence =
                 format!("run Confluent Platform {named}, which is Kafka {}.{}", release.major, release.minor);
             symptom.fix = Some("upgrade all nodes to the latest Confluent Platform 7.9");
+        }
+        if facts.is_patch_unknown && facts.release == Some(named) {
+            symptom.evidence = format!("run {}.{}, with an unknown patch release", named.major, named.minor);
         }
         if release.line() > BRIDGE.line() {
             found.push(symptom.with_fix("migrate with Kafka 3.9: newer releases cannot use ZooKeeper"));

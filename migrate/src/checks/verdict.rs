@@ -135,7 +135,25 @@ impl Verdict {
             verdict.add(phase.findings.into_iter().filter(|finding| !known.contains(&identity(finding))));
         }
 
-        Self { has_all_phases: true, ..verdict }.without_consequences().with_release_as_cause(facts)
+        Self { has_all_phases: true, ..verdict }
+            .without_consequences()
+            .with_upgrade_for_generated_files()
+            .with_release_as_cause(facts)
+    }
+
+    /// Reports an old release as the blocker, instead of the generated files that it rejects (B21) and its bugs (V05).
+    fn with_upgrade_for_generated_files(mut self) -> Self {
+        let rejects_files = self.blockers(Step::Finalize).any(|finding| finding.check.id == "B21");
+        let is_old_release = |finding: &Finding| finding.check.id == "V01" && finding.waived.is_none();
+        if !rejects_files || !self.findings.iter().any(is_old_release) {
+            return self;
+        }
+
+        self.findings.retain(|finding| !["B21", "V05"].contains(&finding.check.id));
+        for finding in self.findings.iter_mut().filter(|finding| is_old_release(finding)) {
+            finding.symptom = finding.symptom.clone().at(Severity::Blocker);
+        }
+        self
     }
 
     /// Runs checks on the files in the facts, and on the files that `kr migrate config` derives from them. A check that
@@ -152,9 +170,13 @@ impl Verdict {
             of_check.all(|known| known.severity() < new.severity())
         };
         let new: Vec<Finding> = other.findings.into_iter().filter(is_new).collect();
+        let rejects_derived_files = new.iter().any(|finding| finding.check.id == "B21");
         verdict.add(new.into_iter());
         verdict.skipped.retain(|skipped| !needs_files(skipped.check));
         verdict.skipped.extend(other.skipped);
+        if rejects_derived_files {
+            verdict = verdict.with_upgrade_for_generated_files();
+        }
         verdict.without_consequences().with_release_as_cause(facts)
     }
 

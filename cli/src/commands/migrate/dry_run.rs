@@ -8,10 +8,11 @@ use kr_migrate::checks::{self, Verdict};
 use kr_migrate::convert::{Conversion, Outcome, convert};
 use kr_migrate::model::NodeProblem;
 use kr_migrate::timeline::Step;
+use kr_text::shell;
 
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::folder;
-use super::inputs::InputArgs;
+use super::inputs::{InputArgs, Inputs};
 use super::readiness::note_assumptions;
 use super::route::note_route;
 use super::source::HEADING;
@@ -19,12 +20,15 @@ use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
   kr migrate dry-run --sample
+  kr migrate dry-run docker-compose.yml
   kr migrate dry-run --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
   kr migrate dry-run --zk-data /var/lib/zookeeper
   kr migrate dry-run --zk-data /backup/zk1 --chroot /kafka -o json
   kr migrate dry-run --zk-data /backup/zk1 --out dry-run.checkpoint
 
-Exit code 3 means that the migration would fail, 1 that some ZooKeeper nodes could not be read.";
+A file in place of DIR counts as --properties. Without ZooKeeper, only the files are checked.
+
+Exit code 3 means that the migration would fail, 1 that ZooKeeper or some of its nodes were not read.";
 
 /// Arguments of `kr migrate dry-run`.
 #[derive(Debug, Args)]
@@ -85,6 +89,8 @@ struct DryRun {
     skipped: Vec<SkippedChecks>,
     /// True if the input is the sample cluster.
     is_sample: bool,
+    /// False if ZooKeeper was not specified, so that nothing was converted.
+    has_zookeeper: bool,
 }
 
 impl DryRun {
@@ -99,10 +105,7 @@ impl DryRun {
                     (End::Unknown, Some(NodeProblem { path: path.clone(), why }))
                 }
             },
-            (Outcome::Complete, Some(checks::Finding { check, symptom, .. })) => {
-                let why = format!("{} ({}: {})", symptom.evidence, check.id, check.title);
-                (End::Blocked, Some(NodeProblem { path: symptom.subject.clone(), why }))
-            }
+            (Outcome::Complete, Some(blocker)) => (End::Blocked, Some(as_problem(blocker))),
             (Outcome::SyncFails(stop), _) => (End::SyncFails, Some(stop.clone())),
             (Outcome::Waits(stop), _) => (End::Waits, Some(stop.clone())),
             (Outcome::Aborts(stop), _) => (End::Aborts, Some(stop.clone())),
@@ -122,7 +125,51 @@ impl DryRun {
             blockers: blockers.into_iter().map(Finding::from).collect(),
             skipped: SkippedChecks::of(verdict, Step::Kraft),
             is_sample,
+            has_zookeeper: true,
         }
+    }
+
+    /// Summarizes the checks that need no ZooKeeper.
+    fn without_zookeeper(verdict: &Verdict) -> Self {
+        let (end, stop) = match verdict.blockers(Step::Kraft).next() {
+            Some(blocker) => (End::Blocked, as_problem(blocker)),
+            None => {
+                let why = "was not read; the files have no blocker".to_owned();
+                (End::Unknown, NodeProblem { path: "ZooKeeper".to_owned(), why })
+            }
+        };
+
+        Self {
+            end,
+            stopped_by: Some(stop.path),
+            why: Some(stop.why),
+            records: 0,
+            batches: 0,
+            record_types: BTreeMap::new(),
+            brokers: Vec::new(),
+            warnings: Vec::new(),
+            zxid: 0,
+            blockers: verdict.blockers(Step::Kraft).map(Finding::from).collect(),
+            skipped: SkippedChecks::of(verdict, Step::Kraft),
+            is_sample: false,
+            has_zookeeper: false,
+        }
+    }
+
+    fn write_conversion(&self, page: &mut Page) {
+        page.fields([
+            ("migration", self.sentence()),
+            ("records", self.records.to_string()),
+            ("batches", self.batches.to_string()),
+            ("as of zxid", format!("0x{:x}", self.zxid)),
+        ]);
+
+        let table = Table::of_items(
+            &self.record_types.iter().collect::<Vec<_>>(),
+            &[("RECORD TYPE", |(name, _)| Cell::text(name)), ("COUNT", |(_, count)| Cell::number(count))],
+        );
+        page.gap();
+        page.table_or(&table, "no records");
     }
 
     /// Describes the result.
@@ -140,6 +187,12 @@ impl DryRun {
     }
 }
 
+fn as_problem(blocker: &checks::Finding) -> NodeProblem {
+    let checks::Finding { check, symptom, .. } = blocker;
+    let why = format!("{} ({}: {})", symptom.evidence, check.id, check.title);
+    NodeProblem { path: symptom.subject.clone(), why }
+}
+
 /// Describes the node of an ACL whose resource has a slash in its name. ZooKeeper stores it below another node.
 fn name_with_slash(path: &str) -> Option<String> {
     let resource =
@@ -153,19 +206,11 @@ impl Item for DryRun {
 
     fn write(items: &[Self], page: &mut Page) {
         for run in items {
-            page.fields([
-                ("migration", run.sentence()),
-                ("records", run.records.to_string()),
-                ("batches", run.batches.to_string()),
-                ("as of zxid", format!("0x{:x}", run.zxid)),
-            ]);
-
-            let table = Table::of_items(
-                &run.record_types.iter().collect::<Vec<_>>(),
-                &[("RECORD TYPE", |(name, _)| Cell::text(name)), ("COUNT", |(_, count)| Cell::number(count))],
-            );
-            page.gap();
-            page.table_or(&table, "no records");
+            if run.has_zookeeper {
+                run.write_conversion(page);
+            } else {
+                page.fields([("migration", run.sentence())]);
+            }
 
             write_findings("Solve first", run.blockers.iter(), page);
             if !run.warnings.is_empty() {
@@ -188,6 +233,10 @@ published!(DryRun, "migrate dry-run");
 /// Runs `kr migrate dry-run`.
 pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut inputs = args.inputs.read(context).await?;
+    if inputs.zookeeper.is_none() && !inputs.properties.is_empty() && args.out.is_none() {
+        return check_files(&args.inputs, &inputs, context);
+    }
+
     inputs.use_live_properties(context);
     let (source, model) = inputs.require_zookeeper()?;
     let conversion = convert(model, &inputs.settings);
@@ -209,4 +258,30 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
         End::Unknown => Exit::FAILED,
         End::SyncFails | End::Waits | End::Aborts | End::Blocked => Exit::CONDITION,
     })
+}
+
+/// Shows the blockers in the files of the nodes, and the command that also converts the metadata.
+fn check_files(args: &InputArgs, inputs: &Inputs, context: &mut Context) -> Result<Exit, CliError> {
+    let run = DryRun::without_zookeeper(&inputs.verdict());
+    let exit = if run.end == End::Blocked { Exit::CONDITION } else { Exit::FAILED };
+    context.show(&Report::of(vec![run]))?;
+    note_assumptions(inputs, context);
+    note_route(&inputs.route(), context);
+
+    let words: Vec<String> = match &inputs.folder {
+        Some(open) => vec![shell::word(&open.folder.path.display().to_string())],
+        None => args
+            .properties
+            .node_files
+            .iter()
+            .map(|file| format!("--properties {}", shell::word(file)))
+            .collect(),
+    };
+    let files = words.join(" ");
+    context
+        .note(&format!("hint: `kr migrate check {files}` also shows the warnings, and needs no ZooKeeper"));
+    context.note(&format!(
+        "hint: next, convert the metadata with `kr migrate dry-run {files} --zookeeper HOST:PORT`"
+    ));
+    Ok(exit)
 }

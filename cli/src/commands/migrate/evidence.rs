@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use kr_kafka::release::Release;
+use kr_kafka::release::{ParseReleaseError, Release};
 use kr_migrate::checks::Facts;
 use kr_migrate::convert::Settings;
 use kr_migrate::source::certificates::Certificate;
@@ -42,16 +42,37 @@ pub struct EvidenceArgs {
     /// PEM certificates of planned controllers
     #[arg(long, value_name = "FILES", num_args = 1..)]
     certificates: Vec<String>,
-    /// Kafka release that all nodes run, such as 3.9.2
-    #[arg(long = "release", value_name = "VERSION")]
-    kafka_release: Option<Release>,
+    /// Kafka release that all nodes run, such as 3.9.2 or 3.9
+    #[arg(long = "release", value_name = "VERSION", value_parser = GivenRelease::parse)]
+    kafka_release: Option<GivenRelease>,
+}
+
+/// Value of `--release`, in which the patch number is optional.
+#[derive(Clone, Copy, Debug)]
+struct GivenRelease {
+    release: Release,
+    is_patch_unknown: bool,
+}
+
+impl GivenRelease {
+    fn parse(text: &str) -> Result<Self, ParseReleaseError> {
+        let exact = text.parse::<Release>();
+        let is_patch_unknown = exact.is_err();
+        let release = exact.or_else(|error| format!("{text}.0").parse::<Release>().ok().ok_or(error))?;
+        Ok(Self { release, is_patch_unknown })
+    }
+
+    fn text(self) -> String {
+        let Release { major, minor, .. } = self.release;
+        if self.is_patch_unknown { format!("{major}.{minor}") } else { self.release.to_string() }
+    }
 }
 
 impl EvidenceArgs {
     /// Returns these options as words of a command line.
     pub(super) fn words(&self) -> Vec<String> {
         let disks: Vec<String> = self.disks.iter().map(|path| path.display().to_string()).collect();
-        let release: Vec<String> = self.kafka_release.iter().map(Release::to_string).collect();
+        let release: Vec<String> = self.kafka_release.into_iter().map(GivenRelease::text).collect();
         let options = [
             ("--fs", &disks),
             ("--zk-servers", &self.zk_servers),
@@ -81,7 +102,7 @@ pub(super) struct Evidence {
     logs: Option<Logs>,
     texts: Vec<Text>,
     certificates: Vec<Certificate>,
-    release: Option<Release>,
+    release: Option<GivenRelease>,
 }
 
 impl Evidence {
@@ -129,7 +150,8 @@ impl Evidence {
             logs: self.logs.as_ref(),
             texts: &self.texts,
             certificates: &self.certificates,
-            release: self.release,
+            release: self.release.map(|given| given.release),
+            is_patch_unknown: self.release.is_some_and(|given| given.is_patch_unknown),
             ..Facts::new(settings, now_ms)
         }
     }

@@ -141,6 +141,16 @@ impl MigrateCommand {
             Self::Check(args) if args.sample => return args.inputs.use_sample(context),
             Self::Rehearse(args) if args.sample => return args.inputs.use_sample(context),
             Self::DryRun(args) if args.sample => return args.inputs.use_sample(context),
+            Self::Check(check::CheckArgs { inputs, .. })
+            | Self::DryRun(dry_run::DryRunArgs { inputs, .. })
+                if inputs.folder.is_node_file() =>
+            {
+                inputs
+                    .properties
+                    .node_files
+                    .extend(inputs.folder.path.take().map(|path| path.display().to_string()));
+                return Ok(());
+            }
             Self::Check(args) => (&mut args.inputs, None, Reach::AsPrepared),
             Self::Rehearse(args) => (&mut args.inputs, None, Reach::AsPrepared),
             Self::DryRun(args) => (&mut args.inputs, None, Reach::AsPrepared),
@@ -150,6 +160,7 @@ impl MigrateCommand {
             Self::Gate(command) => (command.inputs(), None, Reach::Cluster),
             Self::Status(args) => (&mut args.inputs, None, Reach::Cluster),
             Self::Verify(args) => return args.resolve_folder(context),
+            Self::Watch(args) => return args.resolve_folder(context),
             Self::Post(args) => return args.resolve_folder(context),
             _ => return Ok(()),
         };

@@ -22,7 +22,7 @@ use super::machines::MachineArgs;
 use super::plan::Planner;
 use super::properties::open_node;
 use super::readiness::{Obstacle, Readiness, note_assumptions};
-use super::route::write_route;
+use super::route::write_route_unless_ready;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
 use super::source::HEADING;
@@ -119,7 +119,7 @@ impl Item for PreparedFolder {
                 page.gap();
                 Finding::write(&item.findings, page);
             }
-            write_route(&item.route, page);
+            write_route_unless_ready(&item.route, item.verdict, page);
             page.gap();
             let ready = format!(
                 "READY: nothing that was examined stands in the way; continue with {PLAN} in the folder"

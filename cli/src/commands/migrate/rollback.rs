@@ -1,26 +1,31 @@
 //! `kr migrate rollback plan`: lists the steps back to ZooKeeper from the current phase.
 
 use kr_migrate::config::Stage;
+use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{Cluster, Lost, needed_epoch, only_in_kraft, reached, rollback};
+use kr_migrate::runbook::{Cluster, Lost, Runbook, needed_epoch, only_in_kraft, reached, rollback};
 use kr_migrate::secrets::Mask;
+use kr_migrate::source::logs::Logs;
 use kr_migrate::source::metadata_log::MetadataLog;
 
 use super::access::AccessArgs;
 use super::config::create_files;
 use super::evidence::logs;
+use super::folder::{FolderArg, FolderOptions, Reach, without_folder};
 use super::metadata::MetadataArgs;
+use super::plan::Planner;
 use super::properties::PropertiesArgs;
 use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
 use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
+  kr migrate rollback plan migration
   kr migrate rollback plan --properties 'before/*/server.properties' --zk-data /var/lib/zookeeper
   kr migrate rollback plan --properties 'before/*' --from dual-write -c prod --report rollback.sh
 
-Use the files from before the migration. With access to ZooKeeper, the command detects the phase that the migration has
-reached.";
+Use the folder, or the files from before the migration. With access to ZooKeeper, the command detects the phase that the
+migration has reached.";
 
 const EPOCH_HELP: &str = "Run this when all KRaft controllers are stopped, before you delete /controller. Partitions elect no leaders under a
 controller with a lower epoch than theirs.
@@ -89,7 +94,10 @@ async fn epoch(args: &EpochArgs, context: &mut Context) -> Result<Exit, CliError
 /// Arguments of `kr migrate rollback plan`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES, mut_arg("controller_config", without_controllers))]
+#[command(mut_arg("files", without_folder))]
 pub struct RollbackArgs {
+    #[command(flatten)]
+    folder: FolderArg,
     /// Last phase that was started [default: detected from ZooKeeper]
     #[arg(long, value_enum, value_name = "PHASE")]
     from: Option<From>,
@@ -153,6 +161,32 @@ pub async fn run(command: &RollbackCommand, context: &mut Context) -> Result<Exi
 /// Prints the steps back to ZooKeeper, from the phase in `--from` or else the one that was reached. Notes the metadata
 /// that would be lost, if both ZooKeeper and the metadata log are given.
 async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let reach = if args.from.is_some() { Reach::AsPrepared } else { Reach::Cluster };
+    let runbook = match args.folder.resolve(reach, context)? {
+        Some(options) => runbook_from_folder(args, options, context).await?,
+        None => runbook_from_options(args, context).await?,
+    };
+    show(&runbook, &args.show, context)
+}
+
+async fn runbook_from_folder(
+    args: &RollbackArgs,
+    options: FolderOptions,
+    context: &mut Context,
+) -> Result<Runbook, CliError> {
+    let FolderOptions { inputs: input_args, layout, machines, .. } = options;
+    let inputs = input_args.read(context).await?;
+    let from = starting_stage(args, inputs.model(), inputs.log.as_ref())?;
+
+    let files = inputs.folder.as_ref().map(|open| open.folder.absolute(context).display().to_string());
+    let runbook_args = RunbookArgs { layout, machines, files: files.unwrap_or_default() };
+    let planner = Planner::derive(&input_args, &runbook_args, &inputs, context).await?;
+    let restart_seconds = inputs.facts().logs.and_then(Logs::restart_seconds);
+    let cluster = Cluster { restart_seconds, ..planner.cluster(inputs.model()) };
+    runbook_with_losses(&cluster, from, inputs.log.as_ref(), &inputs.settings)
+}
+
+async fn runbook_from_options(args: &RollbackArgs, context: &mut Context) -> Result<Runbook, CliError> {
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let log = args.metadata.read_if_given(context).await?;
@@ -182,14 +216,24 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         restart_seconds: logs(&args.logs)?.and_then(|logs| logs.restart_seconds()),
         access: &access.access(&files, context),
     };
-    let mut runbook = rollback(&cluster, from).map_err(|impossible| {
+    runbook_with_losses(&cluster, from, log.as_ref(), &settings)
+}
+
+/// Returns the steps of the rollback, with notes on the metadata that it would lose.
+fn runbook_with_losses(
+    cluster: &Cluster<'_>,
+    from: Stage,
+    log: Option<&MetadataLog>,
+    settings: &Settings,
+) -> Result<Runbook, CliError> {
+    let mut runbook = rollback(cluster, from).map_err(|impossible| {
         CliError::new(Kind::Condition, impossible.to_string())
             .hint("a backup of ZooKeeper does not contain later changes")
     })?;
 
-    match log.as_ref().zip(model.as_ref()) {
+    match log.zip(cluster.model) {
         Some((log, model)) => {
-            let lost = only_in_kraft(log, model, &args.target.settings(&args.source, context)?);
+            let lost = only_in_kraft(log, model, settings);
             runbook.notes.extend(notes_on(&lost));
         }
         None => {
@@ -197,7 +241,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
             runbook.notes.push(note.to_owned());
         }
     }
-    show(&runbook, &args.show, context)
+    Ok(runbook)
 }
 
 /// Returns the stage from which to roll back: that of `--from`, or else the one that the migration has reached.

@@ -9,6 +9,7 @@ use kr_text::duration::parse_duration;
 use kr_text::local_time::show_rfc3339;
 use tokio::time::Instant;
 
+use super::folder::{FolderArg, Reach};
 use super::metadata::MetadataArgs;
 use super::source::SourceArgs;
 use super::state::StateReader;
@@ -21,6 +22,7 @@ const HELP: &str =
 problems when they appear and disappear.
 
 Examples:
+  kr migrate watch migration
   kr migrate watch --zk-data /var/lib/zookeeper -b broker1:9092 --controllers c1:9093
   kr migrate watch --zk-data /var/lib/zookeeper --for 1h -o jsonl";
 
@@ -28,6 +30,8 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub struct WatchArgs {
+    #[command(flatten)]
+    folder: FolderArg,
     /// Time between two checks
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration)]
     interval: Duration,
@@ -41,6 +45,17 @@ pub struct WatchArgs {
     source: SourceArgs,
     #[command(flatten)]
     metadata: MetadataArgs,
+}
+
+impl WatchArgs {
+    /// Replaces the folder, if there is one, by the arguments that it stands for.
+    pub(super) fn resolve_folder(&mut self, context: &mut Context) -> Result<(), CliError> {
+        if let Some(options) = self.folder.resolve(Reach::Cluster, context)? {
+            self.source = options.inputs.source;
+            self.metadata = options.inputs.metadata;
+        }
+        Ok(())
+    }
 }
 
 /// Output formats of changes.

@@ -136,6 +136,11 @@ impl FromArgMatches for FolderArg {
 }
 
 impl FolderArg {
+    /// Returns true if the argument names a file with nodes, such as a Compose file, in place of a folder.
+    pub(super) fn is_node_file(&self) -> bool {
+        self.path.as_ref().is_some_and(|path| path.is_file() && !path.ends_with(FILE))
+    }
+
     /// Returns the arguments that the folder stands for, and selects its brokers. Warns if it is out of date. Returns
     /// `None` without a folder.
     ///
@@ -146,6 +151,14 @@ impl FolderArg {
         context: &mut Context,
     ) -> Result<Option<FolderOptions>, CliError> {
         let Some(path) = &self.path else { return Ok(None) };
+        if path.is_file() {
+            let error =
+                CliError::usage(format!("{} is a file, not the folder of a migration", path.display()));
+            return Err(error.hint(
+                "specify the folder, or create one with `kr migrate prepare migration --properties FILES --zookeeper SERVERS`",
+            ));
+        }
+
         context.migration_folder = Some(path.clone());
         let folder = Folder::open(path)?.ok_or_else(|| {
             CliError::usage(format!("{} is not the folder of a migration: it has no {FILE}", path.display()))
