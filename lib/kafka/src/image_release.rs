@@ -1,6 +1,7 @@
 //! Release of Kafka in a container image, as far as its tag shows it. Only the tags of well-known images are trusted: others
 //! may count the versions of their own project.
 
+use crate::image::split_reference;
 use crate::release::Release;
 
 /// Last release of Kafka 2, which the tag `2` and Wurstmeister's `latest` have.
@@ -9,10 +10,7 @@ const LAST_OF_KAFKA_2: Release = Release::new(2, 8, 1);
 /// Returns the release that an image names. Confluent Platform from 5.0 on keeps its own numbers. A tag without a patch number
 /// gives the first release of its line.
 pub fn image_release(image: &str) -> Option<Release> {
-    let image = image.split('@').next()?;
-    let (path, name_and_tag) = image.rsplit_once('/')?;
-    let vendor = path.rsplit('/').next()?;
-    let (name, tag) = name_and_tag.split_once(':').unwrap_or((name_and_tag, "latest"));
+    let (vendor, name, tag) = split_reference(image)?;
 
     match (vendor, name) {
         ("confluentinc", "cp-kafka" | "cp-server" | "cp-enterprise-kafka") => of_confluent(tag),

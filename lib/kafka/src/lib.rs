@@ -13,6 +13,7 @@ pub mod configs;
 pub mod coordinator;
 pub mod features;
 pub mod finding;
+pub mod image;
 pub mod image_release;
 pub mod jaas;
 pub mod java;

@@ -45,7 +45,7 @@ pub fn parse(text: &str) -> Variables {
 }
 
 /// Parses an env file as Compose does: comments can follow values, and references are replaced except in single quotes.
-pub(crate) fn parse_for_compose(text: &str, outer: &Variables) -> Variables {
+pub fn parse_for_compose(text: &str, outer: &Variables) -> Variables {
     let mut own = Variables::new();
     for (name, raw) in assignments(text) {
         let value = unquote(raw).unwrap_or_else(|| raw.split(" #").next().unwrap_or(raw).trim().to_owned());

@@ -4,12 +4,15 @@
 //! underscores stand for `_` and three for `-`. Defaults that an image adds are not known here.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use kr_text::env_file::{self, Variables};
 use kr_text::properties;
 use kr_text::settings_file::Service;
 
+use super::image_variables::in_general_form;
 use super::{Properties, keys};
+use crate::image::Image;
 use crate::listener::Listener;
 
 const PREFIX: &str = "KAFKA_";
@@ -43,7 +46,7 @@ pub(super) struct Container {
     names: BTreeMap<String, String>,
     prefix: &'static str,
     may_quote: bool,
-    image: Option<String>,
+    service: Option<Arc<Service>>,
 }
 
 /// Returns true if a service is a broker or a controller. Services that only run Kafka's tools in the same image
@@ -61,7 +64,7 @@ pub(super) fn is_env_file(text: &str) -> bool {
     count(|name| name.starts_with("KAFKA_")) > count(|name| name.contains('.') && !name.starts_with("KAFKA_"))
 }
 
-fn key_of(name: &str) -> String {
+pub(super) fn key_of(name: &str) -> String {
     let key = name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_");
     SPELLINGS.iter().fold(key, |key, (written, meant)| key.replace(written, meant))
 }
@@ -82,9 +85,15 @@ fn as_variable(value: &str) -> String {
 impl Container {
     /// Converts a service of a Compose file to settings.
     pub(super) fn of_service(file: &str, service: Service) -> Properties {
-        let mut properties = Self::settings(format!("{file}#{}", service.name), service.variables, true);
+        let mut properties =
+            Self::settings(format!("{file}#{}", service.name), in_general_form(&service), true);
         if let Some(container) = &mut properties.container {
-            container.image = service.image;
+            container.prefix = service
+                .image
+                .as_deref()
+                .and_then(Image::named)
+                .map_or(container.prefix, |image| image.prefix);
+            container.service = Some(Arc::new(service));
         }
         properties
     }
@@ -110,7 +119,7 @@ impl Container {
         }
         add_listeners(&mut properties);
         let prefix = if is_bitnami { BITNAMI_PREFIX } else { PREFIX };
-        properties.container = Some(Self { variables, names, prefix, may_quote, image: None });
+        properties.container = Some(Self { variables, names, prefix, may_quote, service: None });
         properties
     }
 
@@ -142,7 +151,30 @@ impl Properties {
 
     /// Returns the image of a service in a Compose file.
     pub fn image(&self) -> Option<&str> {
-        self.container.as_ref()?.image.as_deref()
+        self.service()?.image.as_deref()
+    }
+
+    /// Returns the conventions of that image, if they are known.
+    pub fn known_image(&self) -> Option<&'static Image> {
+        Image::named(self.image()?)
+    }
+
+    /// Returns the service of a Compose file from which the settings come.
+    pub fn service(&self) -> Option<&Service> {
+        self.container.as_ref()?.service.as_deref()
+    }
+
+    /// Returns the name under which the operator sets a key: its variable in a container, or else the key itself.
+    pub fn spelling(&self, key: &str) -> String {
+        self.container.as_ref().map_or_else(|| key.to_owned(), |container| container.name_of(key))
+    }
+
+    /// Sets the variable with the cluster id, if the node has a known image.
+    pub fn set_cluster_id(&mut self, id: &str) {
+        let name = self.known_image().and_then(|image| image.cluster_id_variable);
+        if let Some((name, container)) = name.zip(self.container.as_mut()) {
+            container.variables.insert(name.to_owned(), id.to_owned());
+        }
     }
 
     /// Returns the names of the variables that are no setting, or that another variable overrides.
@@ -166,6 +198,11 @@ impl Properties {
         };
         variables.retain(|name, _| !is_setting(name));
         variables.extend(self.entries().map(|(key, value)| (container.name_of(key), as_variable(value))));
+
+        for (key, name) in self.known_image().into_iter().flat_map(|image| image.own_variables) {
+            variables.remove(*name);
+            variables.extend(self.written(key).map(|value| ((*name).to_owned(), value.to_owned())));
+        }
         Some(variables.iter().map(|(name, value)| env_file::line(name, value, container.may_quote)).collect())
     }
 }

@@ -16,6 +16,7 @@ use kr_text::settings_file::SettingsFile;
 
 mod container;
 mod edit;
+mod image_variables;
 pub mod keys;
 mod node;
 
@@ -60,7 +61,7 @@ impl Properties {
         if let Some(services) = file.services {
             let nodes: Vec<Self> = services
                 .into_iter()
-                .filter(|service| container::is_kafka_node(&service.variables))
+                .filter(|service| container::is_kafka_node(&image_variables::in_general_form(service)))
                 .map(|service| Container::of_service(&name, service))
                 .collect();
             if nodes.is_empty() {
