@@ -94,7 +94,7 @@ pub fn changed_sources(sources: &[Properties], recorded: &Fingerprints, files: &
         }
         let keys = phases.iter().copied().chain([node]).flat_map(Properties::entries).map(|(key, _)| key);
         let is_foreign = |key: &&str| phases.iter().all(|file| file.written(key) != node.written(key));
-        let keys: BTreeSet<&str> = keys.filter(is_foreign).collect();
+        let keys: BTreeSet<&str> = keys.filter(is_foreign).filter(|key| !is_ignored(node, key)).collect();
         (!keys.is_empty()).then(|| Symptom::of(&node.name, format!("has changed: {}", some(keys))))
     });
     // A file that has only moved is among the sources under its new name.
@@ -102,6 +102,12 @@ pub fn changed_sources(sources: &[Properties], recorded: &Fingerprints, files: &
         |name: &&String| sources.len() < recorded.len() && sources.iter().all(|node| node.name != **name);
     let gone = recorded.keys().filter(is_gone);
     changed.chain(gone.map(|name| Symptom::of(name, "no longer exists"))).collect()
+}
+
+/// Returns true if a service has a variable for a key, but its image ignores it. Older folders have it as a setting.
+fn is_ignored(node: &Properties, key: &str) -> bool {
+    let variable = format!("KAFKA_{}", key.replace('.', "_").to_uppercase());
+    node.get(key).is_none() && node.service().is_some_and(|service| service.variables.contains_key(&variable))
 }
 
 /// Compares the files that the same sources give now with the fingerprints of the generated ones.

@@ -15,6 +15,7 @@ pub mod bugs;
 pub mod checks;
 pub mod config;
 pub mod convert;
+pub mod deployment;
 pub mod folder;
 pub mod model;
 mod parallel;

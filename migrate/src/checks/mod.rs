@@ -7,6 +7,7 @@ mod check;
 mod clients;
 mod compatibility;
 mod configs;
+mod containers;
 mod disks;
 mod drift;
 mod effective;
@@ -81,6 +82,7 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
         configs::CHECKS,
         layout::CHECKS,
         disks::CHECKS,
+        containers::CHECKS,
         security::CHECKS,
         identities::CHECKS,
         rights::CHECKS,

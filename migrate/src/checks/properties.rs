@@ -52,7 +52,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "Q03",
         severity: Error,
         title: "fewer than three voters, or an even number",
-        fix: "use three or five controllers",
+        fix: "use three or five controllers; one is enough for a single broker",
         rule: Rule { step: Controllers, needs: NEEDS, reference: "KIP-595", judge: voters },
     },
     Check {
@@ -287,7 +287,16 @@ fn voters(facts: &Facts<'_>) -> Vec<Symptom> {
         .map(|node| node.list("controller.quorum.voters"))
         .filter(|voters| !voters.is_empty())
         .collect();
-    let odd = lists.into_iter().filter(|voters| voters.len() < 3 || voters.len() % 2 == 0);
+
+    // A single broker tolerates no failure either.
+    let mut brokers: BTreeSet<i32> = facts.broker_files().filter_map(Properties::node_id).collect();
+    if let Some((_, model)) = facts.zookeeper {
+        brokers.extend(super::registered(model));
+        brokers.extend(model.brokers_with_replicas());
+    }
+    let minimum = if brokers.len() == 1 { 1 } else { 3 };
+
+    let odd = lists.into_iter().filter(|voters| voters.len() < minimum || voters.len() % 2 == 0);
     odd.map(|voters| Symptom::of("controller.quorum.voters", format!("{} voters", voters.len()))).collect()
 }
 

@@ -1,6 +1,7 @@
 //! Settings of a controller. A controller with a file of its own only gets the settings that it lacks. Any other is
 //! derived from the broker on its host, because most settings must match, and the broker's certificate names that host.
 
+use kr_kafka::image::Vendor;
 use kr_kafka::properties::{Properties, keys, listener_prefix, login_key};
 
 use super::addresses::normalized;
@@ -10,6 +11,7 @@ use super::draft::Draft;
 use super::principal::DECLARED_PRINCIPAL;
 use super::quorum::host_of;
 use super::{Cluster, FLAG, Voter};
+use crate::deployment::has_image_of;
 use crate::model::Model;
 
 /// Kafka's default log directory.
@@ -144,17 +146,22 @@ fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Clust
     let host = if is_bound || is_container { voter.host.as_str() } else { "" };
     let own = format!("{name}://{host}:{}", voter.port);
     draft.set("listeners", &own, "a controller has only the controller listener");
-    if is_container {
+    // Debezium's image would advertise the listener of a broker instead.
+    if is_container && !has_image_of(broker, Vendor::Debezium) {
         return draft.remove("advertised.listeners", "container images reject it on a controller");
     }
     let advertised = format!("{name}://{}:{}", voter.host, voter.port);
     draft.set("advertised.listeners", &advertised, "address for other nodes; 3.8 and older reject this key");
 }
 
-/// Returns a separate directory next to the broker's log directory.
+/// Returns the given directory, that of the image, or a separate one next to the broker's log directory.
 fn directory(broker: &Properties, voter: &Voter, cluster: &Cluster) -> String {
-    if let Some(directory) = &cluster.directory {
+    // Debezium's image allows no other directory than its own.
+    if let Some(directory) = cluster.directory.as_ref().filter(|_| !has_image_of(broker, Vendor::Debezium)) {
         return directory.replace("{id}", &voter.id.to_string());
+    }
+    if let Some(image) = broker.known_image() {
+        return image.log_directory_of(voter.id);
     }
     let directories = broker.list("log.dirs");
     let first = directories.first().copied().or_else(|| broker.get("log.dir")).unwrap_or(DEFAULT_DIRECTORY);

@@ -314,6 +314,12 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
         files.extend(of_broker(broker, draft, *id, &cluster, mask));
     }
     files.sort_by_key(|file| (file.stage, file.id));
+    if let Some(id) = options.model.and_then(|model| model.cluster_id.as_ref()?.as_ref().ok()) {
+        files
+            .iter_mut()
+            .filter(|file| file.properties.is_kraft())
+            .for_each(|file| file.properties.set_cluster_id(id));
+    }
 
     require_separate(&files, &cluster.voters)?;
     let missing = missing(&files);
@@ -542,9 +548,18 @@ fn brokers<'a>(
         if node.get("zookeeper.connect").is_none() {
             return Err(ConfigError::NoZooKeeper(name()));
         }
-        let id = broker_id(node, options.model).ok_or_else(|| match node.is_unresolved("broker.id") {
-            true => ConfigError::Unresolved(name(), "broker.id"),
-            false => ConfigError::NoId(name()),
+        // An image may derive the listeners, which then cannot identify the broker.
+        let is_only_service =
+            given.len() == 1 && node.service().is_some() && !node.is_unresolved("broker.id");
+        let only_id = options
+            .model
+            .filter(|model| is_only_service && model.brokers.len() == 1)
+            .and_then(|model| model.brokers.keys().next()?.parse().ok());
+        let id = broker_id(node, options.model).or(only_id).ok_or_else(|| {
+            match node.is_unresolved("broker.id") {
+                true => ConfigError::Unresolved(name(), "broker.id"),
+                false => ConfigError::NoId(name()),
+            }
         })?;
         if let Some(other) = brokers.insert(id, node) {
             return Err(ConfigError::SameId(other.name.clone(), name(), id));

@@ -9,6 +9,8 @@ use kr_kafka::properties::Properties;
 
 use super::addresses::normalized;
 use super::effective::broker_id;
+use crate::deployment::Deployment;
+use crate::deployment::service::{host_ports, uses_host_network};
 use crate::model::Model;
 
 /// Voters of a proposed quorum.
@@ -85,8 +87,28 @@ pub(super) fn host_of<'a>(broker: &'a Properties, model: Option<&'a Model>) -> O
     Some(between_brokers.or_else(|| endpoints().next())?.host)
 }
 
-/// Proposes three controllers on the brokers' machines, with unused ids and ports. Brokers in containers are skipped.
+/// Proposes a service for each controller, with a port that is also free on the host. One broker gets one controller.
+fn propose_services(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec<Voter> {
+    let services = || brokers.iter().filter_map(|broker| broker.service());
+    let mut taken_ports: BTreeSet<u16> =
+        services().flat_map(|service| host_ports(&service.document)).collect();
+    taken_ports
+        .extend(brokers.iter().flat_map(|broker| broker.bound_listeners()).map(|listener| listener.port));
+    let is_on_host = services().any(|service| uses_host_network(&service.fields));
+
+    let ids = (FIRST_ID..).filter(|id| !taken_ids.contains(id));
+    let ports = (FIRST_PORT..=u16::MAX).filter(|port| !taken_ports.contains(port));
+    let host = |id| if is_on_host { "localhost".to_owned() } else { format!("controller-{id}") };
+    let count = if taken_ids.len() == 1 { 1 } else { PROPOSED };
+    ids.zip(ports).take(count).map(|(id, port)| Voter { id, host: host(id), port }).collect()
+}
+
+/// Proposes three controllers on the brokers' machines, with unused ids and ports. Containers have no known machine.
 pub(super) fn propose(brokers: &[&Properties], model: Option<&Model>, taken_ids: &BTreeSet<i32>) -> Proposal {
+    if Deployment::from_nodes(brokers.iter().copied()) == Deployment::Compose {
+        return Proposal { voters: propose_services(brokers, taken_ids), has_invented_hosts: false };
+    }
+
     let listeners = || {
         brokers.iter().flat_map(|broker| [broker.bound_listeners(), broker.advertised_listeners()].concat())
     };

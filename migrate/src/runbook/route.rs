@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::features::METADATA_VERSION;
+use kr_kafka::image::{CONFLUENT, Vendor};
 use kr_kafka::properties::Properties;
 use kr_text::escape::escape;
 use schemars::JsonSchema;
@@ -12,6 +13,7 @@ use serde::Serialize;
 
 use crate::checks::{Facts, Software, locked_out_clients};
 use crate::config::{FLAG, PROTOCOL_VERSION, kafka2};
+use crate::deployment::has_image_of;
 use crate::source::kafka::Mode;
 use crate::source::log_facts::{LogFacts, Migration};
 
@@ -27,6 +29,10 @@ const RESTART_BROKERS: &str =
 /// The versions of other clients are those for which KIP-896 has chosen the oldest requests of Kafka 4.
 const OLD_CLIENTS: &str = "upgrade Java clients before 2.1, librdkafka before 1.8.2, KafkaJS before 1.15, kafka-python before \
     2.0.2, and clients that are set to a protocol before Kafka 2.1; replace MirrorMaker 1, which Kafka 4 no longer has";
+
+const KEEP_WURSTMEISTER_DATA: &str = "before any container is replaced, set KAFKA_LOG_DIRS to the directory that its broker uses now, \
+    by default /kafka/kafka-logs-HOSTNAME, and KAFKA_BROKER_ID to the id in meta.properties there; that directory must be in a named \
+    volume or on the host";
 
 /// Position of a cluster on its way to Kafka 4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -121,7 +127,13 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
         true => ["Confluent Platform 6.2", "the latest Confluent Platform 7.9"],
         false => ["Kafka 2.8.2", "Kafka 3.9.2 or a newer 3.9"],
     };
+    let is_wurstmeister = facts.broker_files().any(|file| has_image_of(file, Vendor::Wurstmeister));
+    let between = if is_wurstmeister { "wurstmeister/kafka:2.13-2.8.1" } else { between };
+
     let mut steps = Vec::new();
+    if is_wurstmeister {
+        steps.push(step(KEEP_WURSTMEISTER_DATA));
+    }
     if software.line.is_none() {
         steps.push(step(
             "the release is unknown, so skip the steps that are done, or specify it with --release",
@@ -135,16 +147,44 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
                 "upgrade ZooKeeper to 3.5 or newer, one server at a time; each needs a snapshot first",
             ));
         }
-        steps.push(step(format!("install {bridge}, and {RESTART_BROKERS}")));
+        if is_wurstmeister {
+            steps.extend(leave_wurstmeister());
+        } else {
+            steps.push(step(format!("install {bridge}, and {RESTART_BROKERS}")));
+        }
     }
     steps.push(UpgradeStep {
         advice: format!("when the cluster works well, raise the protocol version, which rules out a downgrade, and {RESTART_BROKERS}"),
-        settings: vec![format!("every broker: {PROTOCOL_VERSION}=3.9")],
+        settings: vec![protocol_setting(facts, "3.9")],
     });
     let is_option_outdated = facts.release.is_some() && software.line < Some(BRIDGE);
     let option = if is_option_outdated { ", with the new release in --release" } else { "" };
     steps.push(step(format!("copy the files of the brokers again, and repeat this command{option}")));
     steps
+}
+
+/// Returns the change from wurstmeister's image to Confluent's.
+fn leave_wurstmeister() -> [UpgradeStep; 3] {
+    [
+        step(
+            "if ZooKeeper is older than 3.5, as in wurstmeister/zookeeper, move its data with a snapshot to the image zookeeper:3.8",
+        ),
+        step(
+            "set KAFKA_ADVERTISED_LISTENERS, and remove KAFKA_PORT, KAFKA_ADVERTISED_PORT, KAFKA_ADVERTISED_HOST_NAME, \
+            KAFKA_CREATE_TOPICS and the variables that end in _COMMAND",
+        ),
+        step(format!(
+            "wurstmeister/kafka ends at 2.8.1, so change the image to confluentinc/cp-kafka:7.9.2 with the same volume, and \
+            {RESTART_BROKERS}; while a broker is stopped, give its log directory to user {}",
+            CONFLUENT.user
+        )),
+    ]
+}
+
+/// Returns the line or the variable that sets the protocol version.
+fn protocol_setting(facts: &Facts<'_>, version: &str) -> String {
+    let name = facts.broker_files().next().map(|file| file.spelling(PROTOCOL_VERSION));
+    format!("every broker: {}={version}", name.as_deref().unwrap_or(PROTOCOL_VERSION))
 }
 
 /// Returns the changes with which the new release behaves like the old one.
@@ -155,7 +195,7 @@ fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     if !is_version_pinned {
         let line = software.line.map(|(major, minor)| format!("{major}.{minor}"));
         let version = software.protocol.clone().or(line).unwrap_or_else(|| "CURRENT_VERSION".to_owned());
-        settings.push(format!("every broker: {PROTOCOL_VERSION}={version}"));
+        settings.push(protocol_setting(facts, &version));
     }
 
     // Kafka 3.0 removed settings, among them the default quotas in the file. An unknown release counts as older.
@@ -191,7 +231,7 @@ fn replacement_lines(facts: &Facts<'_>, file: &Properties) -> Vec<String> {
         let is_shared = facts.broker_files().all(|other| kafka2::replacements(other).contains(&replacement));
         let target = if is_shared { "every broker" } else { &file.name };
         let (key, value) = replacement;
-        lines.push(format!("{target}: {key}={value}"));
+        lines.push(format!("{target}: {}={value}", file.spelling(key)));
     }
     lines
 }

@@ -12,6 +12,7 @@ use kr_wire::metadata_records::{
 use super::World;
 use super::files::files;
 use super::trees::{KRAFT, MIGRATION, put, tree};
+use crate::deployment::tests::compose_nodes;
 use crate::source::certificates::Certificate;
 use crate::source::disks::{Disk, Meta, PartitionDir, Use};
 use crate::source::kafka::{HIDDEN, KafkaLogDir, KafkaNode, RunningConfig};
@@ -27,6 +28,8 @@ type Case = (&'static str, fn(&mut World));
 pub(super) const FAILING: &[Case] = &[
     ("B35", |world| run_with(world, "log.retention.hours", "8760")),
     ("B35", |world| run_with(world, "super.users", HIDDEN)),
+    ("F08", |world| world.files = compose_nodes("bitnami/kafka:3.9", "", "")),
+    ("F09", |world| world.files = compose_nodes("shop/kafka:3.9", "", "")),
     ("B36", |world| run_with(world, "log.dirs", HIDDEN)),
     ("O14", |world| {
         world.unfinished = vec![kr_kafka::finding::Symptom::of("c1", "needs ssl.keystore.location")]

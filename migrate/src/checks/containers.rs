@@ -1,0 +1,216 @@
+//! Checks of the nodes that are services of a Compose file. They apply until the migration begins.
+
+use std::path::Path;
+
+use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::image::{IMAGES, Image, Vendor};
+use kr_kafka::properties::Properties;
+use kr_text::settings_file::Service;
+
+use super::software::LAST_LINE;
+use super::{Check, Facts, Input, Rule, some};
+use crate::config::{PROTOCOL_VERSION, Voter};
+use crate::deployment::service::{
+    Storage, is_container_name, log_directories, mounts, published_listeners, service_at, services, storage,
+    uses_host_network, zookeeper_services,
+};
+use crate::deployment::{Deployment, has_image_of, unmanageable};
+use crate::folder::has_begun;
+use crate::source::kafka::protocol_line;
+use crate::timeline::Step;
+
+pub(super) const CHECKS: &[Check] = &[
+    Check {
+        id: "F08",
+        severity: Severity::Blocker,
+        title: "the data of a container is not in a lasting volume",
+        fix: "stop the service, save the data with `docker compose cp -a SERVICE:DIRECTORY ./SERVICE-data`, give the copy to the \
+            user of the image, mount it at DIRECTORY, and start the service",
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Properties],
+            reference: "docker compose up",
+            judge: lost_data,
+        },
+    },
+    Check {
+        id: "F09",
+        severity: Severity::Warning,
+        title: "a Compose service needs a change for the migration",
+        fix: "change the Compose file, and apply it with `docker compose up -d`",
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Properties],
+            reference: "Compose specification",
+            judge: unfit_services,
+        },
+    },
+];
+
+/// Returns the operator's nodes, without the controllers that were derived from them.
+fn given<'a>(facts: &Facts<'a>) -> Vec<&'a Properties> {
+    let nodes = if facts.sources.is_empty() { facts.properties } else { facts.sources };
+    if has_begun(nodes, facts.zookeeper.map(|(_, model)| model)) {
+        Vec::new()
+    } else {
+        nodes.iter().collect()
+    }
+}
+
+fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
+    let mut found = Vec::new();
+    for node in given(facts) {
+        let Some((service, image)) = node.service().zip(node.known_image()) else { continue };
+        let are_volumes_known = service.unmerged_file.is_none() && service.fields["volumes_from"].is_null();
+        if are_volumes_known && !node.is_unresolved("log.dirs") {
+            found.extend(
+                log_directories(node)
+                    .iter()
+                    .filter_map(|directory| lost_directory(node, service, image, directory)),
+            );
+        }
+    }
+    found
+}
+
+fn lost_directory(node: &Properties, service: &Service, image: &Image, directory: &str) -> Option<Symptom> {
+    let symptom =
+        |problem: &str| Symptom::of(&node.name, format!("{directory} (user {}) {problem}", image.user));
+    if image.vendor == Vendor::Wurstmeister && node.get("log.dirs").is_none() {
+        let fix = "set KAFKA_LOG_DIRS to the directory that `docker compose exec SERVICE sh -c 'echo /kafka/kafka-logs-$HOSTNAME'` prints";
+        return Some(symptom("is named after the container, so the next one starts empty").with_fix(fix));
+    }
+
+    let storage = storage(&service.fields, image.declared_volumes, directory);
+    let is_for_data = |path: &Path| IMAGES.iter().any(|other| path == Path::new(other.data_volume));
+    let unused =
+        mounts(&service.fields).into_iter().find(|mount| mount.source.is_some() && is_for_data(mount.target));
+    match (storage, unused) {
+        (Storage::Lasting, _) => None,
+        (_, Some(mount)) => {
+            let fix = "if the data is in that volume, point the variable for log.dirs at it; otherwise stop the service, copy the \
+                data there with `docker compose cp`, and mount the volume at the log directory";
+            Some(symptom(&format!("is outside the volume at {}", mount.target.display())).with_fix(fix))
+        }
+        (Storage::Temporary, None) => Some(symptom("is lost when the migration replaces the container")),
+        (Storage::Anonymous, None) => Some(
+            symptom("is in an anonymous volume: the script keeps it, `docker compose down` does not")
+                .at(Severity::Warning),
+        ),
+    }
+}
+
+fn unfit_services(facts: &Facts<'_>) -> Vec<Symptom> {
+    let nodes = given(facts);
+    if Deployment::from_nodes(nodes.iter().copied()) != Deployment::Compose {
+        // The route leads away from wurstmeister's image.
+        return nodes
+            .into_iter()
+            .filter(|node| !has_image_of(node, Vendor::Wurstmeister))
+            .filter_map(unmanageable)
+            .collect();
+    }
+
+    let brokers =
+        || nodes.iter().filter(|node| node.is_broker()).filter_map(|node| Some((*node, node.service()?)));
+    let mut found: Vec<Symptom> = brokers().flat_map(|(node, service)| of_broker(node, service)).collect();
+    if let Some((broker, service)) = brokers().next() {
+        found.extend(of_zookeeper(broker, service));
+        let is_new = |file: &&Properties| nodes.iter().all(|node| node.node_id() != file.node_id());
+        found.extend(
+            facts.controller_files().filter(is_new).filter_map(|file| of_new_controller(file, broker)),
+        );
+    }
+    found
+}
+
+fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
+    let mut found = Vec::new();
+    if node.get(PROTOCOL_VERSION).and_then(protocol_line).is_some_and(|line| line < LAST_LINE) {
+        let symptom = Symptom::of(
+            &node.name,
+            "has an older protocol version than that for which its image formats controllers",
+        );
+        found.push(symptom.at(Severity::Blocker).with_fix("raise the protocol version to 3.9 first"));
+    }
+    // In KRaft mode, this image starts from Kafka's example, which sets inter.broker.listener.name. Kafka rejects the pair.
+    if has_image_of(node, Vendor::Debezium) && node.get("security.inter.broker.protocol").is_some() {
+        let symptom =
+            Symptom::of(&node.name, "does not start in KRaft mode with KAFKA_SECURITY_INTER_BROKER_PROTOCOL");
+        found.push(
+            symptom
+                .at(Severity::Blocker)
+                .with_fix("rename that variable to KAFKA_INTER_BROKER_LISTENER_NAME"),
+        );
+    }
+    if published_listeners(node).is_empty() {
+        let fix = "advertise a listener with a host name, and publish its port: the script stops unless it reaches the brokers";
+        found.push(Symptom::of(&node.name, "publishes no advertised listener on the host").with_fix(fix));
+    }
+    if !service.fields["command"].is_null() || !service.fields["entrypoint"].is_null() {
+        let fix = "make sure that it runs the start script of the image, and that it does not need ZooKeeper";
+        found.push(Symptom::of(&node.name, "has its own command, which was not checked").with_fix(fix));
+    }
+    found
+}
+
+fn of_zookeeper(broker: &Properties, service: &Service) -> Vec<Symptom> {
+    let servers = zookeeper_services(broker);
+    let Some(first) = servers.first() else { return Vec::new() };
+    let subject = format!("service {}", first.name);
+    let mut found = Vec::new();
+    if servers.iter().all(|server| server.address_on_host.is_none()) {
+        let fix = "give the address of its container to --zookeeper; or publish the port, once its data is in a volume";
+        found.push(Symptom::of(&subject, "publishes no client port on the host").with_fix(fix));
+    }
+
+    let users = services(&service.document).filter(|(name, other)| {
+        // The migration replaces the environment of the nodes.
+        let is_node = other["image"] == service.fields["image"];
+        let fields =
+            ["command", "entrypoint", "healthcheck"].into_iter().chain((!is_node).then_some("environment"));
+        let text: String = fields.map(|field| other[field].to_string()).collect();
+        servers.iter().all(|server| server.name != *name)
+            && servers.iter().any(|server| text.contains(&server.address))
+    });
+    let users: Vec<&str> = users.map(|(name, _)| name.as_str()).collect();
+    if !users.is_empty() {
+        let fix = "point these services at the brokers: the final file has no ZooKeeper";
+        found.push(Symptom::of(&subject, format!("is also used by {}", some(users))).with_fix(fix));
+    }
+    found
+}
+
+fn of_new_controller(file: &Properties, broker: &Properties) -> Option<Symptom> {
+    const OWN_NAMES: &str =
+        "give each controller a new service name as its host, such as --voters 3001@controller-3001:9093";
+    let (service, image) = broker.service().zip(broker.known_image())?;
+    let voters: Vec<Voter> = file.list("controller.quorum.voters").into_iter().flat_map(str::parse).collect();
+    let Voter { id, host, .. } = voters.iter().find(|voter| Some(voter.id) == file.node_id())?;
+    let symptom = |evidence: String| Symptom::of(format!("controller {id}"), evidence);
+
+    if !uses_host_network(&service.fields) {
+        if !is_container_name(host) {
+            return Some(
+                symptom(format!("other containers probably do not reach it at {host}")).with_fix(OWN_NAMES),
+            );
+        }
+        if service_at(&service.document, host).is_some()
+            || voters.iter().any(|other| other.id != *id && other.host == *host)
+        {
+            return Some(
+                symptom(format!("{host} is the name of another container"))
+                    .at(Severity::Blocker)
+                    .with_fix(OWN_NAMES),
+            );
+        }
+    }
+
+    let directory =
+        file.get("log.dirs").filter(|directory| !Path::new(directory).starts_with(image.data_volume))?;
+    let evidence = format!(
+        "user {} can write to a new volume at {}, but hardly at {directory}",
+        image.user, image.data_volume
+    );
+    Some(symptom(evidence).with_fix("give the first of these directories to --controller-dir"))
+}

@@ -1,0 +1,121 @@
+//! The way in which nodes run: as service units, as services of a Compose file, or in an unknown way.
+//!
+//! The unit of a node is on its machine, so the script reads it. A Compose file is an input, so this module derives the
+//! controllers' services, the files of the phases and the addresses for the host from it. It starts nothing.
+
+mod final_file;
+mod overrides;
+mod project;
+pub(crate) mod service;
+
+use std::path::Path;
+
+use kr_kafka::finding::Symptom;
+use kr_kafka::image::Vendor;
+use kr_kafka::properties::Properties;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub use final_file::FINAL_FILE;
+pub use overrides::override_path;
+pub use project::{ComposeNode, ComposeProject};
+
+const MERGE_FILES: &str =
+    "save the output of `docker compose config` beside your file, and give that to --properties";
+const USE_FUNCTIONS: &str =
+    "give the controllers with --voters, and restart the containers with your own FUNCTIONS";
+
+/// Way in which the nodes run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Deployment {
+    /// The nodes have properties files. The script reads their service units before its first change.
+    ServiceUnit,
+    /// The nodes are services of one Compose file, which was checked.
+    Compose,
+    /// The script cannot manage the nodes without the operator's functions.
+    Unknown,
+}
+
+impl Deployment {
+    /// Returns the deployment that all nodes share.
+    pub fn from_nodes<'a>(nodes: impl IntoIterator<Item = &'a Properties>) -> Self {
+        let nodes: Vec<&Properties> = nodes.into_iter().collect();
+        let Some(first) = nodes.first() else { return Self::Unknown };
+        let file = |node: &'a Properties| node.service().map(|service| &service.document.path);
+
+        let deployment = Self::from_node(first);
+        let is_shared =
+            nodes.iter().all(|node| Self::from_node(node) == deployment && file(node) == file(first));
+        if is_shared { deployment } else { Self::Unknown }
+    }
+
+    fn from_node(node: &Properties) -> Self {
+        if node.variables().is_none() {
+            Self::ServiceUnit
+        } else if node.service().is_some() && unmanageable(node).is_none() {
+            Self::Compose
+        } else {
+            Self::Unknown
+        }
+    }
+
+    /// Returns the clause with which a verdict states if the deployment was checked.
+    pub fn coverage(self) -> &'static str {
+        match self {
+            Self::ServiceUnit => "the deployment was not checked yet: the first step reads the service units",
+            Self::Compose => "the deployment was checked in the Compose file",
+            Self::Unknown => "the deployment was not checked, and the scripts need your FUNCTIONS",
+        }
+    }
+}
+
+pub(crate) fn has_image_of(node: &Properties, vendor: Vendor) -> bool {
+    node.known_image().is_some_and(|image| image.vendor == vendor)
+}
+
+/// Returns the reason why no override can be written for a service of a Compose file.
+pub(crate) fn unmanageable(node: &Properties) -> Option<Symptom> {
+    let service = node.service()?;
+    let reason = |evidence: String, fix| {
+        Some(Symptom::of(&node.name, format!("gets no overrides: {evidence}")).with_fix(fix))
+    };
+
+    if let Some(file) = &service.unmerged_file {
+        return reason(format!("it also depends on {}", file.display()), MERGE_FILES);
+    }
+    let mut values = service.variables.values().chain(&service.image);
+    if let Some(name) = values.find_map(|value| unset_variable(value)) {
+        return reason(
+            format!("the variable {name} is not set"),
+            "export it, or set it in .env beside the Compose file",
+        );
+    }
+    let Some(image) = node.known_image().filter(|image| image.cluster_id_variable.is_some()) else {
+        return reason("its image is not one of Confluent, Bitnami or Debezium".to_owned(), USE_FUNCTIONS);
+    };
+    if let Some(mode) = service.fields["network_mode"].as_str().filter(|mode| *mode != "host") {
+        return reason(
+            format!("with network_mode {mode}, it cannot find the controllers by name"),
+            USE_FUNCTIONS,
+        );
+    }
+
+    let is_config =
+        |path: &Path| path == Path::new(image.config_directory) || path.ends_with("server.properties");
+    let mounts = service::mounts(&service.fields);
+    let config = mounts.iter().find(|mount| mount.source.is_some() && is_config(mount.target))?;
+    reason(
+        format!("its settings are in the volume at {}", config.target.display()),
+        "move the settings into variables, and remove that volume",
+    )
+}
+
+/// Returns the name in the first `${NAME}` of a value. The placeholders of Kafka have a colon.
+fn unset_variable(value: &str) -> Option<&str> {
+    let mut names = value.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+    names.find(|name| name.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_'))
+}
+
+#[cfg(test)]
+pub(crate) mod tests;

@@ -1,0 +1,200 @@
+//! Reads the volumes, ports and networks of a Compose service, each in its short and its long syntax.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use kr_kafka::listener::Listener;
+use kr_kafka::properties::Properties;
+use kr_text::settings_file::ComposeDocument;
+use serde_json::Value;
+
+const ZOOKEEPER_PORT: u16 = 2181;
+
+/// Fate of the files in a directory of a container.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Storage {
+    /// A named volume or a directory of the host keeps them.
+    Lasting,
+    /// Compose hands the volume to the next container, but not after `docker compose down`.
+    Anonymous,
+    /// They end with the container.
+    Temporary,
+}
+
+/// Entry of `volumes` or `tmpfs`.
+pub(crate) struct Mount<'a> {
+    pub source: Option<&'a str>,
+    pub target: &'a Path,
+    pub storage: Storage,
+}
+
+impl<'a> Mount<'a> {
+    pub(super) fn parse(entry: &'a Value) -> Option<Self> {
+        let (source, target) = match entry.as_str() {
+            // A source on Windows has a colon too.
+            Some(text) => {
+                text.rfind(":/").map_or((None, text), |colon| (Some(&text[..colon]), &text[colon + 1..]))
+            }
+            None => (entry["source"].as_str(), entry["target"].as_str()?),
+        };
+        let storage = match source {
+            Some(_) => Storage::Lasting,
+            None if entry["type"] == "tmpfs" => Storage::Temporary,
+            None => Storage::Anonymous,
+        };
+        Some(Self { source, target: Path::new(target.split(':').next()?), storage })
+    }
+}
+
+/// Returns the entries of a field that is a list, a single entry, or absent.
+pub(super) fn entries(field: &Value) -> &[Value] {
+    match field {
+        Value::Null => &[],
+        Value::Array(entries) => entries,
+        single => std::slice::from_ref(single),
+    }
+}
+
+/// Returns the names in a field that is a list or a map.
+pub(super) fn names(field: &Value) -> Vec<&str> {
+    match field.as_object() {
+        Some(map) => map.keys().map(String::as_str).collect(),
+        None => entries(field).iter().filter_map(Value::as_str).collect(),
+    }
+}
+
+pub(crate) fn mounts(service: &Value) -> Vec<Mount<'_>> {
+    let parse = |field: &str| entries(&service[field]).iter().filter_map(Mount::parse);
+    parse("volumes")
+        .chain(parse("tmpfs").map(|mount| Mount { storage: Storage::Temporary, ..mount }))
+        .collect()
+}
+
+/// Returns the fate of a directory. The innermost mount decides, which can be a volume that the image declares.
+pub(crate) fn storage(service: &Value, declared: &[&str], directory: &str) -> Storage {
+    let declared = declared.iter().map(|path| Mount {
+        source: None,
+        target: Path::new(path),
+        storage: Storage::Anonymous,
+    });
+    let around =
+        declared.chain(mounts(service)).filter(|mount| Path::new(directory).starts_with(mount.target));
+    around
+        .max_by_key(|mount| mount.target.components().count())
+        .map_or(Storage::Temporary, |mount| mount.storage)
+}
+
+/// Returns the log directories of a node. The images set `log.dirs`, so `log.dir` has no effect.
+pub(crate) fn log_directories(node: &Properties) -> Vec<String> {
+    let own = node.list("log.dirs");
+    match node.known_image() {
+        Some(image) if own.is_empty() => vec![image.log_directory_of(node.node_id().unwrap_or_default())],
+        _ => own.into_iter().map(str::to_owned).collect(),
+    }
+}
+
+/// Port of a container that has a fixed port on the host.
+struct PublishedPort<'a> {
+    host: &'a str,
+    published: u16,
+    target: u16,
+}
+
+fn published_ports(service: &Value) -> Vec<PublishedPort<'_>> {
+    let range = |text: Option<&str>| {
+        let (first, last) = text?.split_once('-').unwrap_or((text?, text?));
+        Some(first.parse::<u16>().ok()?..=last.parse().ok()?)
+    };
+
+    let mut ports = Vec::new();
+    for entry in entries(&service["ports"]) {
+        let mut parts =
+            entry.as_str().into_iter().flat_map(|text| text.trim_end_matches("/tcp").rsplitn(3, ':'));
+        let [target, published, host] =
+            ["target", "published", "host_ip"].map(|field| parts.next().or(entry[field].as_str()));
+        let host = host.filter(|host| *host != "0.0.0.0").unwrap_or("127.0.0.1");
+        if let Some((published, target)) = range(published).zip(range(target)) {
+            ports.extend(published.zip(target).map(|(published, target)| PublishedPort {
+                host,
+                published,
+                target,
+            }));
+        }
+    }
+    ports
+}
+
+pub(crate) fn services(document: &ComposeDocument) -> impl Iterator<Item = (&String, &Value)> {
+    document.services.as_object().into_iter().flatten()
+}
+
+/// Returns the ports of the host that the services of a file use.
+pub(crate) fn host_ports(document: &ComposeDocument) -> BTreeSet<u16> {
+    services(document).flat_map(|(_, service)| published_ports(service)).map(|port| port.published).collect()
+}
+
+pub(crate) fn uses_host_network(service: &Value) -> bool {
+    service["network_mode"] == "host"
+}
+
+/// Returns the address at which the host reaches a port of a container.
+pub(crate) fn address_on_host(service: &Value, port: u16) -> Option<String> {
+    if uses_host_network(service) {
+        return Some(format!("127.0.0.1:{port}"));
+    }
+    let found = published_ports(service).into_iter().find(|published| published.target == port)?;
+    Some(format!("{}:{}", found.host, found.published))
+}
+
+/// Returns the advertised listeners of a broker that the host reaches, each with its address there.
+pub(crate) fn published_listeners(broker: &Properties) -> Vec<(Listener<'_>, String)> {
+    let advertised = broker.advertised_listeners().into_iter().filter(Listener::is_one_address);
+    let published = advertised.filter_map(|listener| {
+        let bound = broker.bound_listeners().into_iter().find(|bound| bound.is_named(listener.name))?;
+        Some((listener, address_on_host(&broker.service()?.fields, bound.port)?))
+    });
+    published.collect()
+}
+
+/// Returns true for a host name that can belong to a container.
+pub(crate) fn is_container_name(host: &str) -> bool {
+    host != "localhost" && host.parse::<std::net::Ipv4Addr>().is_err() && !host.contains(':')
+}
+
+/// Returns the name of the service that other containers reach under a host name.
+pub(crate) fn service_at<'a>(document: &'a ComposeDocument, host: &str) -> Option<&'a str> {
+    let named = services(document).find(|(name, service)| {
+        let mut networks = service["networks"].as_object().into_iter().flat_map(|networks| networks.values());
+        *name == host
+            || service["hostname"] == host
+            || service["container_name"] == host
+            || networks
+                .any(|network| network["ipv4_address"] == host || names(&network["aliases"]).contains(&host))
+    });
+    let mut links = services(document).flat_map(|(_, service)| names(&service["links"]));
+    named
+        .map(|(name, _)| name.as_str())
+        .or_else(|| links.find_map(|link| link.strip_suffix(host)?.strip_suffix(':')))
+}
+
+/// Server of the brokers' ZooKeeper that is a service of the same file.
+pub(crate) struct ZooKeeperService<'a> {
+    pub name: &'a str,
+    /// Host and port as the brokers name them.
+    pub address: String,
+    pub address_on_host: Option<String>,
+}
+
+pub(crate) fn zookeeper_services(broker: &Properties) -> Vec<ZooKeeperService<'_>> {
+    let servers = broker.list("zookeeper.connect").into_iter().filter_map(|server| {
+        let document = &broker.service()?.document;
+        let server = server.split('/').next()?;
+        let (host, port) = server.rsplit_once(':').unwrap_or((server, ""));
+        let port = port.parse().unwrap_or(ZOOKEEPER_PORT);
+
+        let name = service_at(document, host)?;
+        let address_on_host = address_on_host(&document.services[name], port);
+        Some(ZooKeeperService { name, address: format!("{host}:{port}"), address_on_host })
+    });
+    servers.collect()
+}

@@ -1,0 +1,235 @@
+//! Compose files of each known image: their checks, env files, overrides and final file.
+
+use std::fs;
+
+use kr_kafka::finding::Severity::{self, Blocker, Error, Warning};
+use kr_text::document::yaml_values;
+use kr_text::env_file::{self, Variables};
+use kr_text::settings_file::SettingsFile;
+use serde_json::json;
+
+use super::*;
+use crate::checks::{self, Facts, Verdict};
+use crate::config::{self, ConfigOptions, Files, Stage};
+use crate::convert::Settings;
+use crate::folder::{Fingerprints, changed_sources};
+use crate::model::Model;
+use crate::runbook::Route;
+use crate::secrets::Mask;
+use crate::tree::Tree;
+
+const CONFLUENT: &str = "confluentinc/cp-kafka:7.9.2";
+const BITNAMI: &str = "bitnami/kafka:3.9";
+const DEBEZIUM: &str = "quay.io/debezium/kafka:3.1";
+const WURSTMEISTER: &str = "wurstmeister/kafka";
+
+/// Reads a file with ZooKeeper, an application and one broker, which gets further fields and variables.
+pub(crate) fn compose_nodes(image: &str, fields: &str, variables: &str) -> Vec<Properties> {
+    let prefix = if image == DEBEZIUM { "" } else { "KAFKA_" };
+    let text = format!(
+        "services:
+  zk: {{image: zookeeper, ports: ['12181:2181'], volumes: ['zk:/data']}}
+  app: {{image: app, init: true, ports: ['9093:80'], depends_on: [zk, kafka], links: ['zk:old']}}
+  kafka:
+    image: {image}
+    ports: ['19092:9092']
+    {fields}
+    environment:
+      {prefix}BROKER_ID: 1
+      {prefix}ZOOKEEPER_CONNECT: zk:2181
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka:9092
+      {variables}
+volumes: {{zk: {{}}, data: {{}}}}
+"
+    );
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(file.path(), text).unwrap();
+    SettingsFile::read_with_services(file.path(), &Variables::new()).and_then(Properties::nodes_in).unwrap()
+}
+
+fn generate(nodes: &[Properties]) -> Files {
+    let mut model = Model::read(&Tree::default());
+    model.cluster_id = Some(Ok("id".to_owned()));
+    let options =
+        ConfigOptions { version: "3.9".to_owned(), model: Some(&model), ..ConfigOptions::default() };
+    config::files(nodes, &options, &Mask::default()).unwrap()
+}
+
+fn variables(files: &Files, stage: Stage) -> Variables {
+    env_file::parse(
+        &files.files.iter().find(|file| file.stage == stage).unwrap().properties.env_file().unwrap(),
+    )
+}
+
+fn severity(id: &str, properties: &[Properties]) -> Option<Severity> {
+    let settings = Settings::default();
+    let facts = Facts { properties, ..Facts::new(&settings, 0) };
+    let verdict = Verdict::of_checks(&facts, checks::all().filter(|check| check.id == id));
+    verdict.findings.iter().map(checks::Finding::severity).max()
+}
+
+#[test]
+fn env_files_have_the_variables_of_their_image() {
+    for (image, cluster_id, node_id, prefix, directory) in [
+        (CONFLUENT, "CLUSTER_ID", "KAFKA_NODE_ID", "KAFKA_", "/var/lib/kafka/data"),
+        (BITNAMI, "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CFG_NODE_ID", "KAFKA_CFG_", "/bitnami/kafka/data"),
+        (DEBEZIUM, "CLUSTER_ID", "NODE_ID", "KAFKA_", "/kafka/data/3001"),
+    ] {
+        let files = generate(&compose_nodes(image, "", ""));
+
+        let controller = variables(&files, Stage::Controllers);
+        assert_eq!([&controller[cluster_id], &controller[node_id]], ["id", "3001"]);
+        assert_eq!(controller[&format!("{prefix}LOG_DIRS")], directory);
+        assert_eq!(controller[&format!("{prefix}ZOOKEEPER_METADATA_MIGRATION_ENABLE")], "true");
+
+        assert!(!variables(&files, Stage::Migrate).contains_key(cluster_id), "{image}");
+        for kraft in [Stage::Kraft, Stage::Finalize].map(|stage| variables(&files, stage)) {
+            assert_eq!(kraft[cluster_id], "id");
+            assert!(
+                !kraft.keys().any(|name| name.contains("ZOOKEEPER") || name.contains("BROKER_ID")),
+                "{kraft:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn variable_that_bitnami_ignores_does_not_become_a_setting() {
+    let files = generate(&compose_nodes(BITNAMI, "", "KAFKA_LOG_RETENTION_MS: 1"));
+    assert!(!variables(&files, Stage::Migrate).keys().any(|name| name.contains("RETENTION")));
+}
+
+#[test]
+fn ignored_variable_does_not_outdate_a_folder_that_has_it() {
+    let files = generate(&compose_nodes(BITNAMI, "", "KAFKA_CFG_LOG_RETENTION_MS: 1")).phase_files();
+    for (variable, count) in [("KAFKA_LOG_RETENTION_MS: 1", 0), ("", 1)] {
+        let sources = compose_nodes(BITNAMI, "", variable);
+        assert_eq!(changed_sources(&sources, &Fingerprints::new(), &files).len(), count);
+    }
+}
+
+#[test]
+fn data_outside_a_lasting_volume_is_reported() {
+    for (image, fields, variables, expected) in [
+        (CONFLUENT, "volumes: ['./data:/var/lib/kafka/data/:z']", "", None),
+        (CONFLUENT, "", "", Some(Warning)),
+        (CONFLUENT, "volumes: ['data:/var/lib/kafka']", "", Some(Warning)),
+        (CONFLUENT, "tmpfs: /var/lib/kafka/data", "", Some(Blocker)),
+        (CONFLUENT, "volumes: ['data:/kafka']", "", Some(Blocker)),
+        (CONFLUENT, "volumes: ['data:/kafka']", "KAFKA_LOG_DIRS: /kafka/a", None),
+        (CONFLUENT, "volumes: ['data:/kafka']", "KAFKA_LOG_DIRS: /kafka/a,/kafka2", Some(Blocker)),
+        (BITNAMI, "", "", Some(Blocker)),
+        (BITNAMI, "volumes: [{type: volume, source: data, target: /bitnami}]", "", None),
+        (WURSTMEISTER, "volumes: ['data:/kafka']", "", Some(Blocker)),
+        (WURSTMEISTER, "volumes: ['data:/kafka']", "KAFKA_LOG_DIRS: /kafka/a", None),
+    ] {
+        assert_eq!(
+            severity("F08", &compose_nodes(image, fields, variables)),
+            expected,
+            "{image} {fields} {variables}"
+        );
+    }
+}
+
+#[test]
+fn service_that_the_script_cannot_migrate_is_reported() {
+    for (fields, variables, deployment, expected) in [
+        ("", "KAFKA_INTER_BROKER_PROTOCOL_VERSION: 3.9", Deployment::Compose, None),
+        ("", "KAFKA_INTER_BROKER_PROTOCOL_VERSION: 3.6", Deployment::Compose, Some(Blocker)),
+        ("", "KAFKA_BROKER_RACK: ${RACK:-a}", Deployment::Compose, None),
+        ("", "KAFKA_BROKER_RACK: ${RACK}", Deployment::Unknown, Some(Warning)),
+        ("network_mode: host", "", Deployment::Compose, None),
+        ("network_mode: bridge", "", Deployment::Unknown, Some(Warning)),
+        ("volumes: ['./config:/etc/kafka']", "", Deployment::Unknown, Some(Warning)),
+    ] {
+        let nodes = compose_nodes(CONFLUENT, fields, variables);
+        assert_eq!(
+            (Deployment::from_nodes(&nodes), severity("F09", &nodes)),
+            (deployment, expected),
+            "{fields} {variables}"
+        );
+    }
+}
+
+#[test]
+fn one_controller_is_enough_only_for_one_broker() {
+    let files = generate(&compose_nodes(CONFLUENT, "", ""));
+    let mut nodes = files.migrating();
+    assert_eq!(config::list(&files.voters), "3001@controller-3001:9094");
+    assert_eq!(severity("Q03", &nodes), None);
+
+    nodes.push(Properties::parse("second", b"broker.id=2"));
+    assert_eq!(severity("Q03", &nodes), Some(Error));
+}
+
+#[test]
+fn overrides_replace_the_environment_and_publish_the_controllers() {
+    let nodes = compose_nodes(CONFLUENT, "", "");
+    let project = ComposeProject::new(&nodes, &generate(&nodes), None).unwrap();
+    assert_eq!(
+        project.address_rules(),
+        "controller-3001:9094=127.0.0.1:9094,kafka:9092=127.0.0.1:19092,zk:2181=127.0.0.1:12181"
+    );
+
+    let last = project.override_file(Stage::Finalize, "/m");
+    assert!(
+        last.contains("environment: !reset {}\n    env_file: !override [\"/m/F-dual-write/broker-1.env\"]"),
+        "{last}"
+    );
+    assert!(
+        last.contains("/m/G-final/controller-3001.env") && last.contains("127.0.0.1:9094:9094"),
+        "{last}"
+    );
+    assert!(!project.override_file(Stage::Rollback, "/m").contains("controller"));
+}
+
+#[test]
+fn final_file_keeps_volumes_and_references_without_zookeeper() {
+    let volumes = "volumes: ['data:/var/lib/kafka/data', './keys:/etc/kafka/secrets']";
+    let nodes = compose_nodes(CONFLUENT, volumes, "KAFKA_SSL_KEY_PASSWORD: ${PASSWORD:-a}");
+    let files = generate(&nodes);
+    let folder = tempfile::tempdir().unwrap();
+    for file in &files.files {
+        fs::create_dir_all(folder.path().join(file.stage.directory())).unwrap();
+        fs::write(folder.path().join(file.path()).with_extension("env"), file.properties.env_file().unwrap())
+            .unwrap();
+    }
+
+    let text = ComposeProject::new(&nodes, &files, None).unwrap().final_file(folder.path()).unwrap();
+
+    let services = &yaml_values(&text).unwrap()[0]["services"];
+    assert!(!text.contains("zk") && text.contains("init: true"), "{text}");
+    assert_eq!(services["app"]["depends_on"], json!(["kafka"]));
+    assert_eq!(services["kafka"]["volumes"][0], "data:/var/lib/kafka/data");
+    assert_eq!(services["kafka"]["environment"]["KAFKA_SSL_KEY_PASSWORD"], "${PASSWORD:-a}");
+    assert_eq!(
+        services["controller-3001"]["volumes"],
+        json!(["controller-3001-data:/var/lib/kafka/data", "./keys:/etc/kafka/secrets"])
+    );
+}
+
+#[test]
+fn route_from_wurstmeister_keeps_the_data_first() {
+    let settings = Settings::default();
+    let lines =
+        Route::of(&Facts { properties: &compose_nodes(WURSTMEISTER, "", ""), ..Facts::new(&settings, 0) })
+            .lines();
+    assert!(lines[1].contains("KAFKA_LOG_DIRS") && lines[1].contains("KAFKA_BROKER_ID"), "{lines:?}");
+    assert!(
+        lines.concat().contains(CONFLUENT)
+            && lines.concat().contains("KAFKA_INTER_BROKER_PROTOCOL_VERSION=2.8"),
+        "{lines:?}"
+    );
+}
+
+#[test]
+fn debezium_needs_the_name_of_the_listener_between_brokers() {
+    for (variable, expected) in
+        [("SECURITY_INTER_BROKER_PROTOCOL", Some(Blocker)), ("INTER_BROKER_LISTENER_NAME", None)]
+    {
+        assert_eq!(
+            severity("F09", &compose_nodes(DEBEZIUM, "", &format!("KAFKA_{variable}: PLAINTEXT"))),
+            expected
+        );
+    }
+}
