@@ -72,6 +72,9 @@ pub struct Step {
     /// Name and letter of the phase, or a number.
     #[serde(skip)]
     pub label: String,
+    /// Name in the script of a prepared folder, if it can differ from `name`.
+    #[serde(skip)]
+    pub name_in_folder: Option<&'static str>,
     pub title: String,
     /// Estimated duration; null if it depends on the operator.
     pub minutes: Option<usize>,
@@ -107,6 +110,8 @@ pub struct Runbook {
     pub variables: Variables,
     /// The steps.
     pub steps: Vec<Step>,
+    /// Name of the script that has these steps in a prepared folder.
+    pub script_name: &'static str,
     /// Steps of release 0.1 that are no longer listed, each with the command that the script runs for it.
     pub former_steps: &'static [(&'static str, &'static str)],
 }

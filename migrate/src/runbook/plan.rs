@@ -61,6 +61,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         is_measured,
         variables: cluster.variables(),
         steps,
+        script_name: "plan.sh",
         former_steps: &[("4", "gate finalize")],
     }
 }
@@ -232,6 +233,7 @@ fn clean_up(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![run(REQUIRE_ZOOKEEPER_SHELL)];
     actions.extend(delete_znodes(Goal::CleanUp));
     actions.extend([
+        remark("remove dependencies of the nodes on ZooKeeper, such as Requires=zookeeper.service"),
         remark("stop ZooKeeper if no one else uses it"),
         remark(format!("list the remaining cleanup and the steps to Kafka 4: `kr migrate post{folder}`")),
     ]);

@@ -1,22 +1,35 @@
 //! A runbook as an Ansible playbook, which runs one step of the script and shows its output.
 //!
 //! The script runs in the foreground on the machine of Ansible, so that Ctrl-C stops it. It is marked `!unsafe`, so that
-//! Ansible does not evaluate text from the cluster as a template.
+//! Ansible does not evaluate text from the cluster as a template. The playbook of a prepared folder calls the script in
+//! that folder, so that it follows `kr migrate prepare`. Any other playbook contains its script.
 
 use std::fmt::Write as _;
 
+use kr_text::shell::operand;
 use serde_json::Value;
 
 use super::text::script;
 use super::{Runbook, Step};
 
-/// Task that rejects a mistyped tag, for which Ansible would run nothing and report success.
-const CHECK_TAGS: &str = r#"  tasks:
+/// Tasks that reject runs in which Ansible would do nothing and report success, and that explain the login.
+const FIRST_TASKS: &str = r#"  tasks:
     - name: Check the tags
       tags: [always]
-      when: ansible_run_tags | list | difference(steps + ['all']) | length > 0
+      when: ansible_run_tags | list | difference(steps) | length > 0
       ansible.builtin.fail:
-        msg: "unknown step; use --tags with one of {{ steps | join(' ') }}"
+        msg: "missing or unknown step; use --tags with one of {{ steps | join(' ') }}"
+    - name: Reject check mode
+      tags: [always]
+      when: ansible_check_mode
+      ansible.builtin.fail:
+        msg: "--check cannot test a step; to test the cluster and the machines, run the step zookeeper of the migration"
+    - name: Explain the login
+      tags: [always]
+      ansible.builtin.debug:
+        msg: >-
+          The script logs in with ssh itself, and does not use the inventory, -u, --private-key or --become.
+          Set the user and the key in ~/.ssh/config, or use SSH_USER and ssh-agent.
 "#;
 
 /// Tasks of every step. Ansible shows no output while a task runs, so the script also reports to a file.
@@ -47,14 +60,22 @@ pub fn playbook(runbook: &Runbook) -> String {
         "# Run one step at a time: ansible-playbook FILE --tags STEP\n- name: {title}\n  hosts: localhost\n  \
          connection: local\n  gather_facts: false\n  vars:\n    steps: {steps}\n    script: !unsafe |\n"
     );
-    for line in script(runbook).lines() {
+
+    let folder = runbook.variables.access.folder.as_deref();
+    let commands = match folder {
+        Some(folder) => format!("exec sh {} \"$1\"", operand(&format!("{folder}/{}", runbook.script_name))),
+        None => script(runbook),
+    };
+    for line in commands.lines() {
         let _ = writeln!(text, "      {line}");
     }
-    text.push_str(CHECK_TAGS);
+
+    text.push_str(FIRST_TASKS);
     for step in &runbook.steps {
         // Nothing runs without a tag, so that the operator starts each step explicitly.
         let tags: Value = std::iter::once("never".to_owned()).chain(step.names()).collect();
-        let [title, name] = [format!("{}: {}", step.label, step.title), step.name.clone()].map(Value::from);
+        let title = Value::from(format!("{}: {}", step.label, step.title));
+        let name = Value::from(folder.and(step.name_in_folder).unwrap_or(step.name.as_str()));
         let _ = write!(
             text,
             "    - name: {title}\n      tags: {tags}\n      vars:\n        step: {name}\n{RUN_STEP}"

@@ -156,7 +156,8 @@ fn in_zookeeper(facts: &Facts<'_>) -> Vec<CleanupStep> {
     }
     if tree.get("/brokers").is_some() {
         let fix = format!(
-            "{precondition}keep a backup, then delete the chroot, or stop ZooKeeper if no one else uses it"
+            "{precondition}keep a backup, then delete the chroot, or stop ZooKeeper if no one else uses it and no \
+             service requires it"
         );
         found.push(to_do(Severity::Information, "/", format!("{} unused nodes", tree.len()), fix));
     }

@@ -56,6 +56,10 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         // Release 0.1 named the steps with letters, which now denote phases.
         step.step = letter.to_string();
     }
+    // The script of a folder always has all three steps.
+    for (step, name) in steps.iter_mut().rev().zip(["3", "2", "1"]) {
+        step.name_in_folder = Some(name);
+    }
 
     let mut notes = vec![
         "save the output: it has the content of /migration and /controller".to_owned(),
@@ -75,6 +79,7 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         is_measured: cluster.restart_seconds.is_some(),
         variables: cluster.variables(),
         steps,
+        script_name: "rollback.sh",
         former_steps: &[],
     })
 }

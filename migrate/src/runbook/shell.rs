@@ -10,10 +10,12 @@ use super::machines::{ControllerPaths, Layout};
 use super::{Access, Variables};
 
 const MACHINES: &str = include_str!("shell/machines.sh");
+const UNITS: &str = include_str!("shell/units.sh");
 const PROBES: &str = include_str!("shell/probes.sh");
 const CONNECTIONS: &str = include_str!("shell/connections.sh");
 const STEPS: &str = include_str!("shell/steps.sh");
 const CHANGES: &str = include_str!("shell/changes.sh");
+const COMPATIBILITY: &str = include_str!("shell/compatibility.sh");
 
 const OWN_FUNCTIONS: &str = "\
 # Your own versions of these variables and functions can be in a file: FUNCTIONS=./functions.sh sh FILE STEP
@@ -25,12 +27,14 @@ pub(super) fn definitions(variables: &Variables) -> String {
     let parts = [
         layout(&variables.layout),
         without_lint_directives(MACHINES),
+        without_lint_directives(UNITS),
         without_lint_directives(PROBES),
         cluster(variables),
         credentials(&variables.access),
         without_lint_directives(CONNECTIONS),
         without_lint_directives(STEPS),
         without_lint_directives(CHANGES),
+        without_lint_directives(COMPATIBILITY),
         OWN_FUNCTIONS.to_owned(),
     ];
     parts.join("\n")

@@ -91,8 +91,7 @@ compare_files() (                                                     # GATE NOD
     }
     if ! grep -q . "$fetched/$1.properties"; then
       rm -- "$fetched/$1.properties"
-      progress "warning: the function fetch prints no file of $1, so it is neither compared nor kept" >&2
-      progress 'hint: only this comparison finds a changed super.users or password; define fetch in FUNCTIONS' >&2
+      warn_of_no_file "$1" "$2" >&2
     fi
     shift 2
   done
@@ -108,6 +107,15 @@ compare_files() (                                                     # GATE NOD
   progress 'error: the comparison of the files has failed, so the step stops before its next change' >&2
   exit "$compare_code"
 )
+warn_of_no_file() {                                                   # NODE HOST
+  if uses_systemd && ! is_own fetch; then
+    progress "warning: the file ${fetched_path:-} of $1 on $2 is missing or empty, so it is neither compared nor kept"
+    progress "hint: give its path to kr migrate prepare with --${1%-*}-file"
+  else
+    progress "warning: the function fetch prints no file of $1, so it is neither compared nor kept"
+    progress 'hint: only this comparison finds a changed super.users or password; define fetch in FUNCTIONS'
+  fi
+}
 # Saves the file that a node has now under the next free number. Only the owner can read the copy.
 keep_file() {                                                         # NODE HOST
   kept_text=$(fetch "$1" "$2") kept_number=1
@@ -167,12 +175,13 @@ take_down() {                                                         # NODE HOS
 # Prints a node of ZooKeeper and deletes it. A broker that takes over needs an epoch as high as those of the partitions.
 delete_znode() {                                                      # GATE PATH
   is_due "$1" "$2" || return 0
-  if [ "$1 $2" = 'rollback-handover /controller' ]; then
-    epoch=$(migrate_zk rollback epoch -o name)
-    [ -z "$epoch" ] || zk_quietly set /controller_epoch "$epoch"
-  fi
+  if [ "$1 $2" = 'rollback-handover /controller' ]; then raise_epoch; fi
   zk_quietly get "$2"
   zk_quietly delete "$2"
+}
+raise_epoch() {
+  epoch=$(migrate_zk rollback epoch -o name)
+  [ -z "$epoch" ] || zk_quietly set /controller_epoch "$epoch"
 }
 # Prints a command of the ZooKeeper shell and its result. Its messages about the connection matter only if it fails.
 zk_quietly() {
@@ -184,6 +193,7 @@ zk_quietly() {
 ZK_CHATTER='^(Connecting to |Welcome to |JLine |WATCHER::|WatchedEvent |SLF4J|log4j:|$)| (INFO|DEBUG) '
 # Moves the storage of a controller out of the way: the next attempt must not start with its metadata log.
 retire() {                                                            # NODE HOST DIRECTORY
+  ! uses_systemd || progress "note: so that a reboot does not start $1, run on $2: sudo systemctl disable $(service "$1")"
   is_due rollback-zookeeper "$1" || return 0
   archive "$@" || echo "warning: before the next attempt, delete the storage of $1 on $2 ($3) if it still exists" >&2
 }

@@ -21,7 +21,8 @@ restart() { run_as "$2" root systemctl restart "$(service "$1")"; }   # NODE HOS
 
 # Installs the file of a node. An existing file keeps its owner and mode. The group of the service's user can read a new one.
 put() (                                                               # NODE HOST FILE
-  user=$(acting_user "$1" "$2") file=$(settings "$1")
+  user=$(acting_user "$1" "$2")
+  file=$(settings_in_use "$1" "$2") || { progress "error: cannot read the service of $1 on $2" >&2; exit 1; }
   writer=$(writer_of "$2" "$user" "$file") || { progress "error: cannot write $file on $2" >&2; exit 1; }
   # The size shows that the whole file has arrived, before the old one is overwritten.
   # shellcheck disable=SC2016 # The machine expands these words.
@@ -33,8 +34,9 @@ put() (                                                               # NODE HOS
 # Prints the file that a node has now, or nothing if it has none.
 fetch() {                                                             # NODE HOST
   has_ssh "$2" || return 0
+  fetched_path=$(settings_in_use "$1" "$2") || return
   # shellcheck disable=SC2016 # The machine expands these words.
-  run_as "$2" "$(acting_user "$1" "$2")" sh -c 'test ! -e "$1" || cat "$1"' sh "$(settings "$1")"
+  run_as "$2" "$(acting_user "$1" "$2")" sh -c 'test ! -e "$1" || cat "$1"' sh "$fetched_path"
 }
 # Creates the directories of a controller, and formats its storage.
 format() (                                                            # NODE HOST CLUSTER_ID VERSION
@@ -42,7 +44,7 @@ format() (                                                            # NODE HOS
   for directory in "$(storage "$1")" "$(unit_variable "$unit" LOG_DIR)"; do
     [ -z "$directory" ] || make_directory "$2" "$user" "$directory" || exit 1
   done
-  storage_tool "$2" "$user" "$unit" format --cluster-id="$3" --release-version "$4" -c "$(settings "$1")"
+  storage_tool "$2" "$user" "$unit" format --cluster-id="$3" --release-version "$4" -c "$(settings_in_use "$1" "$2")"
 )
 # Renames the directory of a stopped controller.
 archive() (                                                           # NODE HOST DIRECTORY
@@ -87,13 +89,9 @@ run_as() (                                                            # HOST USE
 # Quotes a word for the shell that ssh starts.
 remote()  { printf '%s\n' "$1" | sed -e "s/'/'\"'\"'/g" -e "1s/^/'/" -e "\$s/\$/'/"; }
 
-unit_of() { on "$2" systemctl cat "$(service "$1")" 2>/dev/null; }    # NODE HOST
-unit_variable() {                                                     # UNIT NAME
-  printf '%s\n' "$1" | sed -n "s/^Environment=\(.*[ \"]\)\{0,1\}$2=\([^ \"]*\).*/\2/p" | tail -n 1
-}
 # Prints the user of a node's service. A service without one runs as root.
 service_user() (                                                      # NODE HOST
-  user=${SERVICE_USER:-$(unit_of "$1" "$2" | sed -n 's/^User *= *//p' | tail -n 1)}
+  user=${SERVICE_USER:-$(unit_values "$(unit_of "$1" "$2")" User | tail -n 1)}
   printf '%s\n' "${user:-root}"
 )
 # Prints the user of the service, or that of the login if it cannot act as that user.
@@ -130,6 +128,8 @@ storage_tool() (                                                      # HOST USE
 
 # Succeeds if the file in FUNCTIONS defines a function whose name matches a regular expression.
 is_own() { [ -n "${FUNCTIONS:-}" ] && grep -Eq "^([^#]*[^#[:alnum:]_])?($1) *[({]" -- "$FUNCTIONS"; }
+# Succeeds if the functions above manage the nodes.
+uses_systemd() { [ -z "${HAS_CONTAINERS:-}" ] && ! is_own 'put|restart'; }
 # Fails if you manage the nodes with your own functions, and ssh does not reach them.
 has_ssh() {                                                           # HOST
   ! is_own 'put|restart' || ssh -o BatchMode=yes -o ConnectTimeout=10 -- "${SSH_USER:+$SSH_USER@}$1" true >/dev/null 2>&1

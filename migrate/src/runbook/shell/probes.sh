@@ -2,11 +2,13 @@
 # shellcheck disable=SC2030,SC2031,SC2154 # The helpers run in the subshell of probe, and ask_gate sets $verdict.
 # Prints everything that the functions above lack for a node, and fails if there is something. It changes nothing.
 probe() (                                                             # NODE HOST start|restart|stop
+  node=$1 host=$2 is_complete=true
   if is_own 'put|restart'; then
     progress "warning: without a function probe, the access to $1 is not tested" >&2
-    exit 0
+    if ! is_own restart && has_ssh "$host" && unit=$(unit_of "$node" "$host"); then probe_unit; fi
+    "$is_complete"
+    exit
   fi
-  node=$1 host=$2 is_complete=true
   if [ -n "$HAS_CONTAINERS" ]; then
     missing "functions that install the env file of $node and restart its container (FUNCTIONS=FILE)"
     exit 1
@@ -14,6 +16,7 @@ probe() (                                                             # NODE HOS
   login=$(on "$host" id -un) || { missing 'a login with ssh (--ssh-user, or ~/.ssh/config)'; exit 1; }
 
   probe_service "$3"
+  probe_unit
   [ "$3" = stop ] || probe_files "$3"
   "$is_complete"
 )
@@ -31,8 +34,8 @@ probe_service() {                                                     # ACTION
     missing "sudo without a password for systemctl $1 $name"
 }
 probe_files() {                                                       # ACTION
-  file=$(settings "$node") owner=$(service_user "$node" "$host") user=$(acting_user "$node" "$host")
-  used=$(printf '%s\n' "$unit" | sed -n 's/^ExecStart=.*[ "'\'']\(\/[^ "'\''$%]*\.properties\).*/\1/p' | tail -n 1)
+  file=$(settings_in_use "$node" "$host") owner=$(service_user "$node" "$host") user=$(acting_user "$node" "$host")
+  used=$(unit_settings "$unit")
   if [ -n "$used" ] && [ "$used" != "$file" ] && ! on "$host" test "$used" -ef "$file"; then
     missing "agreement on the file of $node: its service uses $used, and this script $file (--${node%-*}-file)"
     return
@@ -55,8 +58,8 @@ probe_new_controller() {
     [ -z "$directory" ] || writer_of "$host" "$user" "$directory" >/dev/null || missing "write access to $directory, or sudo"
   done
 
-  program=$(printf '%s\n' "$unit" | sed -n 's/^ExecStart=\(\/[^ ]*\).*/\1/p' | tail -n 1)
-  jaas_file=$(printf '%s\n' "$unit" | sed -n 's/^Environment=.*auth\.login\.config=\(\/[^ "]*\).*/\1/p' | tail -n 1)
+  program=$(unit_program "$unit")
+  jaas_file=$(unit_values "$unit" Environment | sed -n 's/.*auth\.login\.config=\(\/[^ "]*\).*/\1/p' | tail -n 1)
   # An earlier attempt may have left the file of the controller.
   left=$(on "$host" ls -d -- "$file" 2>/dev/null | grep -Fx -- "$file") || :
   unreadable=$(printf '%s\n' "$program" "$jaas_file" "$left" "$(stores "$node")" | while read -r path; do
@@ -65,6 +68,67 @@ probe_new_controller() {
   [ -z "$unreadable" ] || { printf '%s\n' "$unreadable"; is_complete=false; }
 }
 can_read() { run_as "$host" "$user" test -r "$1" >/dev/null 2>&1; }   # PATH
+
+probe_unit() {
+  [ -n "${unit:-}" ] || return 0
+  name=$(service "$node")
+  # A drop-in cannot remove a dependency.
+  dependency=$(unit_lines "$unit" | grep -Ei '^(Requires|Requisite|BindsTo|PartOf)=(.*zookeeper|(.* )?zk)' | head -n 1)
+  if [ -n "$dependency" ]; then
+    progress "warning: the service $name on $host has $dependency, so stopping ZooKeeper also stops $node" >&2
+    progress "hint: remove ZooKeeper from that line before you stop it: sudo systemctl edit --full $name" >&2
+  fi
+  if shares_host; then probe_stop; fi
+}
+# Succeeds if the plan has another node on the host, or if several run there: a host can have several names.
+shares_host() {
+  [ -z "$(suffix "$node")" ] || return 0
+  case $node:${gate_name:-} in
+    *:rollback-zookeeper) others= ;; # The controllers have stopped.
+    controller-*) others=$BROKERS ;;
+    *) others=$CONTROLLERS ;;
+  esac
+  printf '%s\n' ",$others" | grep -qiF -- ",$host:" ||
+    [ "$(on "$host" ps -ww -C java -o args= 2>/dev/null | grep -c ' kafka\.Kafka ')" -gt 1 ]
+}
+# Refuses a unit that ends other nodes, and prints the drop-in that repairs it. Its other commands stay.
+probe_stop() {
+  drop_in=
+  for setting in ExecStartPre ExecStop ExecStopPost; do
+    harmful=$(unit_values "$unit" "$setting" | while read -r line; do
+      if ends_other_nodes "$setting" "$line" </dev/null; then printf '%s\n' "$line"; fi
+    done)
+    [ -n "$harmful" ] || continue
+    missing "a service $name that stops only $node: $setting=$harmful also ends the other Kafka nodes on this host"
+    drop_in=$(printf '%s\n' "${drop_in:-[Service]}" "$setting="
+      unit_values "$unit" "$setting" | grep -vxF -- "$harmful" | sed "s/^/$setting=/")
+  done
+
+  if [ -n "$drop_in" ]; then
+    # Drop-ins apply in the order of their names, and this one must follow override.conf.
+    directory=/etc/systemd/system/${name%.service}.service.d
+    printf '%s\n' "hint: run these lines on $host, so that systemd signals only this service; they restart nothing" \
+      "sudo mkdir -p $directory" "sudo tee $directory/zz-stop.conf <<'END'" \
+      "$drop_in" KillMode=control-group KillSignal=SIGTERM SuccessExitStatus=143 END 'sudo systemctl daemon-reload'
+    return
+  fi
+  loaded=$(on "$host" systemctl show -p ExecStop "$name" 2>/dev/null | sed -n 's/.*argv\[\]=//p' | sed 's/ ; ignore_errors.*//')
+  if [ -n "$loaded" ] && ends_other_nodes ExecStop "$loaded" 2>/dev/null; then
+    missing "sudo systemctl daemon-reload: systemd still stops $name with $loaded"
+  fi
+}
+# Judges a command of the unit, and the script that a stop command runs.
+ends_other_nodes() {                                                  # SETTING COMMAND
+  [ -z "$(printf '%s\n' "$2" | host_wide_stops "$node")" ] || return 0
+  [ "$1" = ExecStop ] || return 1
+  stop_script=$(printf '%s\n' "$2" | tr -d "\"';" | sed -E 's/^[-+!]*//; s/^([^ ]*\/)?(ba)?sh +(-[a-z]+ +)?//; s/ .*//')
+  case $stop_script in *kafka-server-stop* | *kill | */sleep | */docker | */podman | [!/]*) return 1 ;; esac
+
+  stop_text=$(run_as "$host" "$(acting_user "$node" "$host")" grep -Iv '^[[:space:]]*#' "$stop_script" 2>/dev/null) || :
+  [ -z "$(printf '%s\n' "$stop_text" | host_wide_stops "$node")" ] || return 0
+  progress "warning: make sure that $stop_script on $host stops only $node, because another Kafka node shares the host" >&2
+  return 1
+}
 
 # Lists what is missing on the machines of the nodes, and fails if there is something. Nodes that the gate of the first
 # action finds done need no access.

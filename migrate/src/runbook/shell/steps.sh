@@ -42,6 +42,7 @@ wait_until() {                                                        # WHAT MIN
     progress "  $(printf '%s\n' "$seen" | grep -E '^(phase [^ ]|isr-full:|quorum:)' | tail -n 1)"
     # This reads all of ZooKeeper, so it runs only once a minute.
     [ $((waited % 60)) != 20 ] || show_problems
+    [ "$waited" != 120 ] || progress "hint: if there is no progress, $advice"
   done
   progress "$(printf '%s\n' "$seen" | grep -vE '^(error: .* (within|after) 20s|hint: wait longer)')"
   case $code in

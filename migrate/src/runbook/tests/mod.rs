@@ -18,6 +18,7 @@ use crate::tree::{Acl, Stat, Tree};
 mod cluster;
 mod every_step;
 mod script;
+mod units;
 
 fn made(text: &str) -> Files {
     let broker =

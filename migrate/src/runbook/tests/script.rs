@@ -16,16 +16,16 @@ const RECORDERS: &str = r#"
 "#;
 
 /// Result of a step.
-struct StepRun {
-    code: Option<i32>,
-    output: String,
+pub(super) struct StepRun {
+    pub(super) code: Option<i32>,
+    pub(super) output: String,
     calls: Vec<String>,
     /// Host and path of each file that was installed.
-    installed: Vec<String>,
+    pub(super) installed: Vec<String>,
 }
 
 /// Runs a step in a new directory with these files. `functions` are defined after those of the script.
-fn run_step(runbook: &Runbook, step: &str, functions: &str, files: &[(&str, &str)]) -> StepRun {
+pub(super) fn run_step(runbook: &Runbook, step: &str, functions: &str, files: &[(&str, &str)]) -> StepRun {
     let directory = tempfile::tempdir().expect("a temporary directory");
     // A function cannot have this name, and a file that was just written may be busy, so a link to `sh` stands in for the
     // program. It runs the file that is named like its first argument, the address of ZooKeeper.
@@ -75,6 +75,7 @@ fn credentials() -> Access {
         controller_config: None,
         folder: None,
         machines: Machines::default(),
+        compose: None,
     }
 }
 
@@ -243,6 +244,13 @@ fn wait_repeats_what_is_missing_shows_alarms_and_ends_with_advice() {
         assert!(ran.output.contains(part), "{part} in {}", ran.output);
     }
     assert_eq!(ran.calls.iter().filter(|call| call.starts_with("wait")).count(), 3);
+}
+
+#[test]
+fn long_wait_gives_its_advice_before_it_ends() {
+    const FUNCTIONS: &str = r#"WAIT_MINUTES=3; kr() { [ "$1" != wait ] || return 3; }"#;
+    let ran = run_step(&plan(&cluster_of(&made(""), None)), "brokers", FUNCTIONS, &[]);
+    assert!(ran.output.contains("a thread that has died\nstill waiting after 140 s"), "{}", ran.output);
 }
 
 #[test]
@@ -419,6 +427,29 @@ fn chatter_of_the_zookeeper_shell_is_left_out() {
 fn playbook_starts_no_detached_job() {
     let text = playbook(&plan(&cluster_of(&made(""), None)));
     assert!(text.contains("step: \"final\"") && !text.contains("async:"), "{text}");
+}
+
+#[test]
+fn playbook_of_a_folder_calls_the_matching_step_of_its_script() {
+    let files = made("");
+    let access = Access { folder: some("/my folder"), ..Access::default() };
+    let cluster = Cluster { access: &access, ..cluster_of(&files, None) };
+
+    let forward = playbook(&plan(&cluster));
+    assert!(forward.contains("exec sh '/my folder/plan.sh'") && !forward.contains("BROKERS="), "{forward}");
+
+    let back = playbook(&rollback(&cluster, Stage::Migrate).expect("there is a way back"));
+    let steps: Vec<&str> = back.lines().filter_map(|line| line.trim().strip_prefix("step: ")).collect();
+    assert!(back.contains("/rollback.sh") && steps == ["\"2\"", "\"3\""], "{back}");
+}
+
+#[test]
+fn own_functions_can_call_those_of_earlier_releases() {
+    const FUNCTIONS: &str = r#"for name in mode to_mode raise_epoch; do command -v "$name"; done
+        fetch() { uses_ssh || return 0; echo broker.id=1; }
+        probe() { uses_ssh && require_on "$2" 'a login' true; }"#;
+    let ran = run_step(&plan(&cluster_of(&made(""), None)), "brokers", FUNCTIONS, &[]);
+    assert!(ran.code == Some(0) && ran.output.contains("its previous file is in"), "{}", ran.output);
 }
 
 #[test]

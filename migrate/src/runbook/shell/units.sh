@@ -1,0 +1,78 @@
+# shellcheck shell=sh
+# These functions read the systemd unit of a node. UNIT is its text, followed by its drop-ins.
+unit_of() { on "$2" systemctl cat "$(service "$1")" 2>/dev/null; }    # NODE HOST
+# Prints a unit without comments, with each setting on one line.
+unit_lines() {                                                        # UNIT
+  printf '%s\n' "$1" | awk '
+    { gsub(/^[ \t]+|[ \t\r]+$/, "") }
+    /^[#;]/ { next }
+    sub(/\\$/, " ") { line = line $0; next }
+    { line = line $0; sub(/[ \t]*=[ \t]*/, "=", line); print line; line = "" }'
+}
+# Prints the values of a setting. An empty one discards those before it.
+unit_values() {                                                       # UNIT SETTING
+  unit_lines "$1" | sed -n "s/^$2=//p" | awk '{ values = ($0 == "") ? "" : values $0 "\n" } END { printf "%s", values }'
+}
+unit_variable() {                                                     # UNIT NAME
+  unit_values "$1" Environment | tr -d "\"'" | tr ' ' '\n' | sed -n "s/^$2=//p" | tail -n 1
+}
+unit_program() { unit_values "$1" ExecStart | sed -n 's/^[-+!]*\(\/[^ ]*\).*/\1/p' | tail -n 1; }   # UNIT
+
+# Prints the properties file that a unit starts Kafka with, or nothing if the unit does not show it.
+unit_settings() (                                                     # UNIT
+  path=$(unit_values "$1" ExecStart | grep -Ev '(docker|podman) ' | tr -d "\"'" | tr ';>&' '   ' | awk '
+    { for (i = 2; i <= NF; i++) {
+        if ($(i - 1) ~ /(kafka-server-start(\.sh)?|kafka\.Kafka|^-daemon)$/ && $i !~ /^-/) argument = $i
+        if ($i ~ /^\/[^:]*\.properties$/ && $i !~ /log4j/) other = $i
+    } }
+    END { print (argument ~ /[\/$]|\.properties$/) ? argument : other }')
+
+  # A variable can be overridden by an EnvironmentFile, which is not read.
+  variable=$(printf '%s\n' "$path" | sed -n 's/^[$]{\{0,1\}\([A-Za-z0-9_]*\)}\{0,1\}\(\/.*\)\{0,1\}$/\1/p')
+  if [ -n "$variable" ] && [ -z "$(unit_values "$1" EnvironmentFile)" ]; then
+    value=$(unit_variable "$1" "$variable")
+    [ -z "$value" ] || path=$value${path#"${path%%/*}"}
+  fi
+
+  case $path in
+    '' | *[\$%\\~]*) ;;
+    /*) printf '%s\n' "$path" ;;
+    *)
+      unit_values "$1" ExecStart | grep -qw cd && exit 0
+      directory=$(unit_values "$1" WorkingDirectory | tail -n 1)
+      case $directory in *%*) ;; /*) printf '%s\n' "${directory%/}/$path" ;; esac
+      ;;
+  esac
+)
+# Prints the path of a node's file: that of its unit, unless you have chosen one.
+settings_in_use() (                                                   # NODE HOST
+  path=$(settings "$1") used=
+  case $1 in controller-*) pattern=$CONTROLLER_SETTINGS ;; *) pattern=$BROKER_SETTINGS ;; esac
+  case $pattern in
+    /etc/kafka/server.properties | /etc/kafka/controller.properties)
+      if ! is_own 'settings|put|restart|fetch|format'; then
+        # Exit code 255 is a failure of ssh, after which the path is unknown.
+        unit=$(unit_of "$1" "$2") || [ $? != 255 ] || exit 1
+        used=$(unit_settings "$unit")
+      fi
+      ;;
+  esac
+  # A controller's unit that was copied from a broker may still name the broker's file, which must not be overwritten.
+  case $1 in controller-*) [ "${used##*/}" = "${path##*/}" ] || used= ;; esac
+  printf '%s\n' "${used:-$path}"
+)
+
+# Prints the commands of its input that select Kafka processes by name, and so end other nodes too (KAFKA-15471).
+host_wide_stops() {                                                   # NODE
+  awk -v has_same_role="$(suffix "$1")" '
+    { line = " " tolower($0) " " }
+    line ~ /(docker|podman) / { next }
+    line ~ /kafka-server-stop/ {
+      if (line !~ /--node-id=/ && (line !~ /--process-role=/ || has_same_role != "")) print
+      next
+    }
+    line ~ /mainpid|\.pid|pidfile|\.properties/ { next }
+    line ~ /pkill|killall/ || (line ~ /kill/ && line ~ /[^a-z](pgrep|pidof|jps|ps)[ |]/) {
+      if (line ~ /[^a-z\/-](java|kafka)[^a-z\/-]/) print
+    }'
+}
