@@ -1,6 +1,6 @@
 """Three machines with Debian's sshd, on which Apache Kafka runs with ZooKeeper as an installation guide would set it up.
 
-Kafka has a user of its own, and its files have the mode 640. The user `ops` has sudo. Each machine is a mount namespace with its own
+Kafka has a user of its own, and its files have the mode 640. The user `ops` has sudo. Each machine has its own processes, its own
 /etc, /var and /opt, and an address on loopback. The scripts in `machines/` stand in for systemd. All of it needs root, and must run
 in the namespaces of `run_isolated`.
 """
@@ -23,7 +23,7 @@ HOSTS = {f"kafka{id}": f"127.0.0.1{id}" for id in (1, 2, 3)}
 # As with Kafka's own scripts, the JVM does not start if it cannot write to LOG_DIR.
 _JVM_OPTIONS = (
     "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dlog4j.configuration=file:/opt/kafka/log4j.properties -Dkr.level=WARN "
-    "${LOG_DIR:+-Xlog:gc:file=$LOG_DIR/gc.log}"
+    "-XX:-UsePerfData ${LOG_DIR:+-Xlog:gc:file=$LOG_DIR/gc.log}"
 )
 
 _BOOT = """
@@ -36,6 +36,7 @@ mount --bind {jars} {opt}/kafka/libs
 mount --bind {stand_ins} /usr/local/bin
 for directory in etc run home var; do mount --bind $directory /$directory; done
 mount --rbind {opt} /opt
+readlink /proc/self/ns/pid >/run/machine-processes
 
 useradd --system --user-group --shell /usr/sbin/nologin kafka
 useradd --create-home --user-group --shell /bin/sh --password '*' ops
@@ -52,6 +53,8 @@ _UNIT = """[Service]
 User=kafka
 ExecStart=/opt/kafka/bin/{program}-server-start.sh /etc/kafka/{file}.properties
 """
+# Most installation guides end the unit of a broker like this.
+_USUAL_ENDING = "ExecStop=/usr/local/bin/kafka-server-stop.sh\n[Unit]\nRequires=zookeeper.service\n"
 _BROKER = """broker.id={id}
 listeners=PLAINTEXT://{host}:9092
 log.dirs=/var/lib/kafka
@@ -95,7 +98,7 @@ class Machines:
 
         self._start("kafka1", "zookeeper", "zookeeper", _ZOOKEEPER)
         for id, host in enumerate(HOSTS, 1):
-            self._start(host, "kafka", "server", _BROKER.format(id=id, host=host))
+            self._start(host, "kafka", "broker", _BROKER.format(id=id, host=host), _USUAL_ENDING)
 
     def _set_up_operator(self):
         home = self.home
@@ -107,20 +110,21 @@ class Machines:
         (programs / "kr").symlink_to(KR)
         (programs / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {home}/ssh_config "$@"\n')
         (programs / "ssh").chmod(0o755)
-        self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(home)}
+        self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(home), "LC_ALL": "C.UTF-8"}
 
     def _boot(self, host):
         (self.home / host).mkdir()
         paths = {"root": self.home / host, "opt": self.home / "opt", "key": self.home / "host", "stand_ins": INTEROP / "machines"}
         paths["jars"] = CACHE / f"kafka-{ZOOKEEPER}"
         script = _BOOT.format(address=HOSTS[host], **{name: shlex.quote(str(path)) for name, path in paths.items()})
-        sshd = Background(["unshare", "--mount", "sh", "-c", script], self.home / f"{host}.out")
+        namespaces = ["unshare", "--mount", "--pid", "--kill-child", "--mount-proc"]
+        sshd = Background([*namespaces, "sh", "-c", script], self.home / f"{host}.out")
         until(f"{host} accepts a login", lambda: sshd.running() and self.on(host, "true", check=False).returncode == 0, poll=0.2)
         return sshd
 
-    def _start(self, host, program, file, settings):
+    def _start(self, host, program, file, settings, ending=""):
         self.on(host, f"install -o root -g kafka -m 640 /dev/stdin /etc/kafka/{file}.properties", stdin=settings.encode())
-        self.install_service(host, f"{program}.service", _UNIT.format(program=program, file=file))
+        self.install_service(host, f"{program}.service", _UNIT.format(program=program, file=file) + ending)
         self.on(host, f"systemctl start {program}")
 
     def install_service(self, host, name, text):
