@@ -13,6 +13,7 @@
 
 pub mod bugs;
 pub mod checks;
+pub mod compose;
 pub mod config;
 pub mod convert;
 pub mod deployment;

@@ -41,7 +41,9 @@ impl Offline {
             KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://north:9092'";
         Self::with(
             "compose.yml",
-            &format!("services:\n  north:\n    image: {image}\n    environment: {{{variables}}}\n"),
+            &format!(
+                "services:\n  north:\n    image: {image}\n    volumes: ['./data:/data']\n    environment: {{{variables}}}\n"
+            ),
         )
     }
 
@@ -115,6 +117,25 @@ fn release_comes_from_the_option_before_the_image() {
         Offline::with_image("bitnami/kafka:2").prepare(&[VOTERS, "--release=3.9.2"])["verdict"],
         "ready"
     );
+}
+
+#[test]
+fn only_a_known_image_gets_overrides_and_a_checked_deployment() {
+    for (image, deployment) in [("confluentinc/cp-kafka:7.9.2", "compose"), ("apache/kafka:3.9.2", "unknown")]
+    {
+        let cluster = Offline::with_image(image);
+        let item = cluster.prepare(&[VOTERS]);
+        assert_eq!([&item["verdict"], &item["deployment"]], ["ready", deployment]);
+        assert_eq!(fs::exists(cluster.path("m/C-brokers/compose.yml")).unwrap(), deployment == "compose");
+    }
+}
+
+#[test]
+fn only_service_without_an_id_gets_its_route() {
+    let variables = "KAFKA_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_ADVERTISED_HOST_NAME: north";
+    let file =
+        format!("services:\n  north:\n    image: wurstmeister/kafka\n    environment: {{{variables}}}\n");
+    assert_eq!(Offline::with("compose.yml", &file).prepare(&[])["obstacle"], "upgrade");
 }
 
 #[test]

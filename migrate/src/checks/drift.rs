@@ -57,7 +57,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: NOT_COMPARED,
         severity: Severity::Warning,
         title: "settings that were not compared with the running brokers",
-        fix: "plan.sh compares them with the files on the machines; without it, specify fresh copies with --installed",
+        fix: "plan.sh compares them with the files on the machines; without it, or for containers, specify fresh copies with --installed",
         rule: rule(Step::Prepare, |facts| Drift::of(facts).not_compared),
     },
 ];

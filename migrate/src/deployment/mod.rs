@@ -1,11 +1,8 @@
 //! The way in which nodes run: as service units, as services of a Compose file, or in an unknown way.
 //!
-//! The unit of a node is on its machine, so the script reads it. A Compose file is an input, so this module derives the
-//! controllers' services, the files of the phases and the addresses for the host from it. It starts nothing.
+//! The unit of a node is on its machine, so the script reads it. A Compose file is an input, so this module reads its
+//! services. It starts nothing.
 
-mod final_file;
-mod overrides;
-mod project;
 pub(crate) mod service;
 
 use std::path::Path;
@@ -15,10 +12,6 @@ use kr_kafka::image::Vendor;
 use kr_kafka::properties::Properties;
 use schemars::JsonSchema;
 use serde::Serialize;
-
-pub use final_file::FINAL_FILE;
-pub use overrides::override_path;
-pub use project::{ComposeNode, ComposeProject};
 
 const MERGE_FILES: &str =
     "save the output of `docker compose config` beside your file, and give that to --properties";
@@ -116,6 +109,3 @@ fn unset_variable(value: &str) -> Option<&str> {
     let mut names = value.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
     names.find(|name| name.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_'))
 }
-
-#[cfg(test)]
-pub(crate) mod tests;

@@ -29,7 +29,7 @@ pub(crate) struct Mount<'a> {
 }
 
 impl<'a> Mount<'a> {
-    pub(super) fn parse(entry: &'a Value) -> Option<Self> {
+    pub(crate) fn parse(entry: &'a Value) -> Option<Self> {
         let (source, target) = match entry.as_str() {
             // A source on Windows has a colon too.
             Some(text) => {
@@ -47,7 +47,7 @@ impl<'a> Mount<'a> {
 }
 
 /// Returns the entries of a field that is a list, a single entry, or absent.
-pub(super) fn entries(field: &Value) -> &[Value] {
+pub(crate) fn entries(field: &Value) -> &[Value] {
     match field {
         Value::Null => &[],
         Value::Array(entries) => entries,
@@ -56,7 +56,7 @@ pub(super) fn entries(field: &Value) -> &[Value] {
 }
 
 /// Returns the names in a field that is a list or a map.
-pub(super) fn names(field: &Value) -> Vec<&str> {
+pub(crate) fn names(field: &Value) -> Vec<&str> {
     match field.as_object() {
         Some(map) => map.keys().map(String::as_str).collect(),
         None => entries(field).iter().filter_map(Value::as_str).collect(),

@@ -6,6 +6,7 @@ use kr_kafka::properties::has_placeholder;
 
 use super::Cluster;
 use super::machines::{Layout, Machines};
+use crate::compose::ComposeProject;
 use crate::config::effective::ENCODER_SECRET;
 use crate::config::{File, Stage};
 
@@ -28,6 +29,8 @@ pub struct Access {
     pub check_options: Vec<String>,
     /// Users, paths and services on the machines.
     pub machines: Machines,
+    /// Compose project, if the folder has overrides for it.
+    pub compose: Option<ComposeProject>,
 }
 
 /// Options for connections to the brokers.
@@ -69,6 +72,8 @@ pub struct ZooKeeperAccess {
 pub struct Variables {
     /// Servers and chroot of ZooKeeper.
     pub zookeeper: String,
+    /// The same as the brokers name them.
+    pub zookeeper_of_brokers: String,
     /// Addresses of the controllers, separated by commas.
     pub controllers: String,
     /// Names of the controllers in the same order, separated by spaces.
@@ -103,6 +108,7 @@ impl Cluster<'_> {
             colocated_nodes: colocated.join(" "),
             layout: self.layout(),
             zookeeper: zookeeper.unwrap_or_default().to_owned(),
+            zookeeper_of_brokers: configured.unwrap_or_default().to_owned(),
             controllers: self.addresses(Stage::Controllers),
             controller_nodes: self.of(Stage::Controllers).map(super::name).collect::<Vec<_>>().join(" "),
             brokers: self.bootstrap(),
@@ -152,8 +158,11 @@ impl Cluster<'_> {
     /// Returns the listener of the given addresses, or without addresses the first with the protocol of the credentials.
     fn client_listener(&self) -> Option<&str> {
         let BrokerAccess { bootstrap, protocol, .. } = &self.access.brokers;
+        let published = self.access.compose.as_ref().map_or(&[][..], |project| &project.published);
+        let protocol = protocol.as_deref().or((!published.is_empty()).then_some("PLAINTEXT"));
         let fits = |file: &File, listener: &Listener<'_>| match protocol {
             _ if !bootstrap.is_empty() => bootstrap.contains(&host_and_port(listener)),
+            _ if !published.is_empty() && !published.contains(&host_and_port(listener)) => false,
             Some(wanted) => {
                 file.properties.protocol(listener.name).is_some_and(|own| own.eq_ignore_ascii_case(wanted))
             }

@@ -17,6 +17,7 @@ use crate::phase::Goal;
 use crate::timeline::{self, Phase};
 
 mod access;
+mod compose;
 mod lost;
 mod machines;
 mod old_folders;

@@ -134,10 +134,10 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
     let id = cluster.model.and_then(|model| model.cluster_id.as_ref()?.as_ref().ok());
     let id = id.map_or_else(|| "\"$(cluster_id)\"".to_owned(), |id| quoted(id));
     let mut actions = vec![
-        remark(
+        cluster.compose_command(Stage::Controllers).unwrap_or_else(|| remark(
             "each controller needs a service, with the JAAS file of the brokers if they have one; a prepared folder has \
         examples in services/",
-        ),
+        )),
         cluster.probe_all("require_access"),
         cluster.compare_brokers(),
     ];
@@ -164,6 +164,7 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
     let title = "Restart brokers in migration mode: the last one starts the copy (D copy, then E hybrid)";
     let mut actions = vec![run(TRY_ZOOKEEPER_SHELL), cluster.require_access(Goal::Brokers, Stage::Migrate)];
     actions.extend(cluster.roll(Goal::Brokers, Stage::Migrate));
+    actions.extend(cluster.compose_command(Stage::Migrate));
     Step {
         signals: vec![
             "the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\""
@@ -185,6 +186,7 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
         cluster.require_access(Goal::DualWrite, Stage::Kraft),
     ];
     actions.extend(cluster.roll(Goal::DualWrite, Stage::Kraft));
+    actions.extend(cluster.compose_command(Stage::Kraft));
     let minutes = Some(cluster.roll_minutes());
     Step {
         signals: vec![
@@ -215,6 +217,7 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
     }
     // The script finds the active controller at run time, because the plan may be days old.
     actions.push(run(format!("active_last {}", cluster.nodes(Stage::Finalize))));
+    actions.extend(cluster.compose_command(Stage::Finalize));
     let minutes = Some(cluster.of(Stage::Finalize).count() * RESTART_MINUTES);
     Step {
         signals: vec![
@@ -232,11 +235,16 @@ fn clean_up(cluster: &Cluster<'_>) -> Step {
     let folder: String = cluster.access.folder.iter().map(|folder| format!(" {}", operand(folder))).collect();
     let mut actions = vec![run(REQUIRE_ZOOKEEPER_SHELL)];
     actions.extend(delete_znodes(Goal::CleanUp));
-    actions.extend([
-        remark("remove dependencies of the nodes on ZooKeeper, such as Requires=zookeeper.service"),
-        remark("stop ZooKeeper if no one else uses it"),
-        remark(format!("list the remaining cleanup and the steps to Kafka 4: `kr migrate post{folder}`")),
-    ]);
+    match cluster.final_compose_file() {
+        Some(note) => actions.push(note),
+        None => actions.extend([
+            remark("remove dependencies of the nodes on ZooKeeper, such as Requires=zookeeper.service"),
+            remark("stop ZooKeeper if no one else uses it"),
+        ]),
+    }
+    actions.push(remark(format!(
+        "list the remaining cleanup and the steps to Kafka 4: `kr migrate post{folder}`"
+    )));
     Step {
         name: NAME.to_owned(),
         letter: None,

@@ -16,6 +16,7 @@ const CONNECTIONS: &str = include_str!("shell/connections.sh");
 const STEPS: &str = include_str!("shell/steps.sh");
 const CHANGES: &str = include_str!("shell/changes.sh");
 const COMPATIBILITY: &str = include_str!("shell/compatibility.sh");
+const COMPOSE: &str = include_str!("shell/compose.sh");
 
 const OWN_FUNCTIONS: &str = "\
 # Your own versions of these variables and functions can be in a file: FUNCTIONS=./functions.sh sh FILE STEP
@@ -35,7 +36,7 @@ pub(super) fn definitions(variables: &Variables) -> String {
         without_lint_directives(STEPS),
         without_lint_directives(CHANGES),
         without_lint_directives(COMPATIBILITY),
-        OWN_FUNCTIONS.to_owned(),
+        compose(variables) + OWN_FUNCTIONS,
     ];
     parts.join("\n")
 }
@@ -78,6 +79,31 @@ fn table(function: &str, layout: &Layout, select: fn(&ControllerPaths) -> &[Stri
         }
     }
     text + "    *) ;;\n  esac\n}\n"
+}
+
+/// Returns the variables and functions for a Compose project, or nothing for another deployment.
+fn compose(variables: &Variables) -> String {
+    let Some(project) = &variables.access.compose else { return String::new() };
+    let mut text = String::from("# The Compose project, and the published ports of its containers.\n");
+    text.push_str(&overridable("COMPOSE", Some("docker compose")));
+    text.push_str(&overridable("ADDRESS_MAP", Some(&project.address_rules())));
+    let _ = writeln!(text, "PROJECT_FILE={}", quoted(&project.document.path.display().to_string()));
+    let _ = writeln!(text, "PROJECT_ZOOKEEPER={}", quoted(&variables.zookeeper_of_brokers));
+    let lasting =
+        project.nodes.iter().filter(|node| node.has_lasting_volume()).map(|node| node.name.as_str());
+    let _ = writeln!(text, "LASTING_NODES={}", quoted(&Vec::from_iter(lasting).join(" ")));
+
+    text.push_str("select_container() {\n  case $1 in\n");
+    for node in &project.nodes {
+        let [service, directory] = [&node.service, &node.directory].map(|word| quoted(word));
+        let shell = node.image.zookeeper_shell;
+        let _ = writeln!(
+            text,
+            "    {}) container={service} container_data={directory} container_zk={shell} ;;",
+            node.name
+        );
+    }
+    format!("{text}  esac\n}}\n{}\n", without_lint_directives(COMPOSE))
 }
 
 fn without_lint_directives(text: &str) -> String {
@@ -129,7 +155,8 @@ fn credentials(access: &Access) -> String {
         text.push_str(&overridable(name, value.as_deref()));
     }
     let words = |words: &[String]| words.iter().map(|word| format!(" {}", quoted(word))).collect::<String>();
-    let _ = writeln!(text, "with_client_options() {{ kr \"$@\"{}; }}", words(&brokers.options));
+    let map = if access.compose.is_some() { r#" ${ADDRESS_MAP:+--address-map "$ADDRESS_MAP"}"# } else { "" };
+    let _ = writeln!(text, "with_client_options() {{ kr \"$@\"{}{map}; }}", words(&brokers.options));
     let _ = writeln!(text, "with_check_options() {{ \"$@\"{}; }}", words(&access.check_options));
     text
 }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Finding, Input, STOPPED_BY_RESTART, Verdict};
+use kr_migrate::deployment::Deployment;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{self, Runbook};
 use kr_migrate::timeline::{Phase as MigrationPhase, Step};
@@ -129,6 +130,7 @@ pub(super) struct Brief {
     not_examined: BTreeSet<&'static str>,
     /// Main reason for the verdict; null if it is `ready`.
     obstacle: Option<Obstacle>,
+    deployment: Deployment,
 }
 
 impl Brief {
@@ -169,6 +171,7 @@ impl Brief {
             skipped: SkippedChecks::of(verdict, Step::Finalize),
             not_examined: not_examined(verdict),
             obstacle,
+            deployment: inputs.deployment(),
         }
     }
 
@@ -187,8 +190,10 @@ impl Brief {
         ]);
 
         page.gap();
+        let ready =
+            format!("READY: nothing that was examined stands in the way; {}", self.deployment.coverage());
         page.line(match self.obstacle {
-            None => "READY: nothing that was examined stands in the way",
+            None => &ready,
             Some(Obstacle::Upgrade) => "NOT READY: the cluster must be upgraded to Kafka 3.9 first",
             Some(Obstacle::Findings) => "NOT READY: the problems below must be solved first",
             Some(Obstacle::UnreadZookeeper | Obstacle::UnreadFiles) => {

@@ -277,7 +277,8 @@ fn hint_for_error(error: &ConfigError) -> &'static str {
     match error {
         ConfigError::NoBroker => "specify the server.properties of every broker with --properties FILES",
         ConfigError::NoId(_) => {
-            "copy broker.id from the broker's meta.properties into the file, or specify the ZooKeeper that the broker is registered in"
+            "copy broker.id from the broker's meta.properties into the file, or specify the ZooKeeper that the broker is registered in; \
+            before you change a container, set log.dirs to the directory of that file, in a volume"
         }
         ConfigError::SameId(..) => "specify each broker's file only once",
         ConfigError::IsKraft(_) => {

@@ -9,6 +9,7 @@ use kr_migrate::checks::{self, Check, Facts, Verdict, Waiver};
 use kr_migrate::config::effective::encoder_secrets;
 use kr_migrate::config::{ConfigOptions, Files, JaasFiles, Stage, files};
 use kr_migrate::convert::Settings;
+use kr_migrate::deployment::Deployment;
 use kr_migrate::folder::{
     brokers_without_files, changed_by_cluster, fingerprints, has_begun, is_before_migration, of_stages,
 };
@@ -255,6 +256,15 @@ impl Inputs {
     /// Returns the settings with which the brokers were started, as far as they report them.
     fn live_properties(&self) -> Vec<Properties> {
         self.nodes.iter().filter_map(|node| Some(node.running.as_ref()?.file.clone())).collect()
+    }
+
+    /// Returns the way in which the nodes run. The scripts of a folder without overrides do not use Compose.
+    pub(super) fn deployment(&self) -> Deployment {
+        if self.folder.as_ref().is_some_and(|open| open.folder.has_overrides()) {
+            Deployment::Compose
+        } else {
+            Deployment::from_nodes(&self.properties)
+        }
     }
 
     /// Returns the way of the cluster to Kafka 4.

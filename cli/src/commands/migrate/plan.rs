@@ -1,6 +1,8 @@
 //! `kr migrate plan`: lists the steps of the migration of this cluster.
 
+use kr_kafka::properties::Properties;
 use kr_migrate::checks::{self, Verdict};
+use kr_migrate::compose::ComposeProject;
 use kr_migrate::config::Files;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{Access, Cluster, Runbook, plan};
@@ -11,7 +13,7 @@ use kr_migrate::timeline::Step;
 use super::access::AccessArgs;
 use super::config::create_files;
 use super::evidence::one_log_at_a_time;
-use super::folder::without_folder;
+use super::folder::{Folder, without_folder};
 use super::inputs::{InputArgs, Inputs};
 use super::nodes::request_nodes_or_warn;
 use super::route::note_route;
@@ -94,7 +96,10 @@ impl<'a> Planner<'a> {
         let mut files = create_files(&inputs.properties, &options, &Mask::default())?;
         args.adopt_written(&mut files)?;
         let planner = Self::new(input_args, args, files, context);
-        Ok(if inputs.folder.is_some() { planner.with_folder() } else { planner })
+        Ok(match &inputs.folder {
+            Some(open) => planner.with_folder(&open.folder, &open.sources, inputs.model()),
+            None => planner,
+        })
     }
 
     /// Creates a planner for existing files.
@@ -117,8 +122,16 @@ impl<'a> Planner<'a> {
         Self { files, args, access }
     }
 
-    /// Makes the scripts judge the cluster with the folder that contains the files.
-    pub(super) fn with_folder(mut self) -> Self {
+    /// Makes the scripts judge the cluster with the folder that contains the files, and use its Compose overrides.
+    pub(super) fn with_folder(
+        mut self,
+        folder: &Folder,
+        sources: &[Properties],
+        model: Option<&Model>,
+    ) -> Self {
+        if folder.has_overrides() {
+            self.access.compose = ComposeProject::new(sources, &self.files, model);
+        }
         self.access.folder = Some(self.args.files.clone());
         self
     }

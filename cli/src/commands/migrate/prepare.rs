@@ -5,7 +5,9 @@ use std::path::Path;
 
 use kr_client::file_lock::UpdateLock;
 use kr_kafka::finding::Severity;
+use kr_migrate::compose::{ComposeProject, FINAL_FILE, override_path};
 use kr_migrate::config::{self, Files, Stage};
+use kr_migrate::deployment::Deployment;
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{Route, Runbook, Variables, controller_services, rollback, text};
@@ -35,6 +37,7 @@ const HELP: &str = "The folder contains:
   plan.sh           the migration, one step at a time
   rollback.sh       the way back to ZooKeeper
   services          example systemd services for the controllers
+  compose.final.yml for a Compose file: its version without ZooKeeper; each phase then has an override, compose.yml
   brief.txt         one page for decision makers
 The files of the nodes contain the same secrets as yours, and only you can read them.
 
@@ -86,6 +89,7 @@ struct PreparedFolder {
     /// True if the migration has begun, so that the files of the nodes were not generated again.
     has_begun: bool,
     verdict: Readiness,
+    deployment: Deployment,
     /// Findings in the cluster and in the files of all phases, from warnings upward.
     findings: Vec<Finding>,
     /// Brokers whose running settings were compared with their files.
@@ -108,12 +112,13 @@ impl Item for PreparedFolder {
                 [] => "no running broker; the gates do that before each restart".to_owned(),
                 ids => format!("the running brokers {}", comma_separated(ids)),
             };
+            let for_deployment = if item.deployment == Deployment::Compose { FINAL_FILE } else { SERVICES };
             page.fields([
                 ("folder", item.folder.clone()),
                 ("controllers", item.voters.clone()),
                 ("node files", nodes.to_owned()),
                 ("compared with", compared),
-                ("other files", [PLAN, ROLLBACK, BRIEF, SERVICES].join(", ")),
+                ("other files", [PLAN, ROLLBACK, BRIEF, for_deployment].join(", ")),
             ]);
             if !item.findings.is_empty() {
                 page.gap();
@@ -122,7 +127,8 @@ impl Item for PreparedFolder {
             write_route_unless_ready(&item.route, item.verdict, page);
             page.gap();
             let ready = format!(
-                "READY: nothing that was examined stands in the way; continue with {PLAN} in the folder"
+                "READY: nothing that was examined stands in the way; {}; continue with {PLAN} in the folder",
+                item.deployment.coverage()
             );
             page.line(item.obstacle.map_or(&ready, |obstacle| obstacle.advice()));
         }
@@ -195,12 +201,19 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     let FolderOptions { inputs: input_args, layout, machines, .. } = folder.stored.options.parse()?;
     let runbook = RunbookArgs { layout, machines, files: folder.absolute(context).display().to_string() };
     runbook.adopt_written(&mut files)?;
-    let planner = Planner::new(&input_args, &runbook, files, context).with_folder();
+    // During a migration, only the scripts for a Compose file need the sources.
+    let sources = input_args.properties.read(context);
+    let sources = if folder.has_overrides() { sources? } else { sources.unwrap_or_default() };
+    let planner = Planner::new(&input_args, &runbook, files, context).with_folder(&folder, &sources, model);
     if let Some(conflict) = planner.cluster(model).shared_by_two_nodes() {
         return Err(CliError::usage(conflict)
             .hint("give the controllers their own, with --controller-file and --controller-service"));
     }
 
+    if has_begun && let Some(project) = &planner.cluster(model).access.compose {
+        // The overrides have absolute paths, and the folder may have moved.
+        write_overrides(&mut folder, Some(project), context)?;
+    }
     write_services(&mut folder, &planner)?;
     write_rollback(&mut folder, &planner, model, context)?;
 
@@ -221,6 +234,7 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
         files: folder.stored.files.keys().cloned().collect(),
         has_begun,
         verdict: Obstacle::readiness(obstacle),
+        deployment: inputs.deployment(),
         findings: Finding::worst_first(verdict.at_least(Severity::Warning, Step::Later)),
         compared_brokers: compared_brokers(&inputs),
         route: inputs.route(),
@@ -302,11 +316,18 @@ fn use_copy_of_zk_config(folder: &mut Folder, files: &Files, context: &Context) 
     folder.stored.options.set("zk-config", path.as_deref());
 }
 
-/// Writes the example services, and removes those of an earlier layout.
+/// Writes the final Compose file or the example services, and removes those of an earlier layout.
 fn write_services(folder: &mut Folder, planner: &Planner<'_>) -> Result<(), CliError> {
     let names = folder.stored.files.keys();
     let mut unused: Vec<String> = names.filter(|name| name.starts_with(SERVICES)).cloned().collect();
-    for (name, content) in controller_services(&planner.cluster(None)) {
+    let cluster = planner.cluster(None);
+    if let Some(project) = &cluster.access.compose {
+        let failed = |error| CliError::failed("cannot read the env files of the migration").caused_by(error);
+        folder.write(FINAL_FILE, project.final_file(&folder.path).map_err(failed)?.as_bytes())?;
+        return unused.iter().try_for_each(|name| folder.retire(name));
+    }
+
+    for (name, content) in controller_services(&cluster) {
         let path = format!("{SERVICES}/{name}");
         unused.retain(|other| *other != path);
         folder.write(&path, content.as_bytes())?;
@@ -325,6 +346,10 @@ fn write_rollback(
     let back: Runbook = rollback(&cluster, Stage::Kraft).expect("there is a way back from dual write");
     folder.write(ROLLBACK, text::script(&back).as_bytes())?;
     folder.stored.addresses = addresses(&back.variables);
+    if let Some(project) = cluster.access.compose.as_ref().filter(|project| !project.address_map.is_empty()) {
+        let rules = [folder.stored.options.get("address-map"), &[project.address_rules()]].concat();
+        folder.stored.addresses.set("address-map", Some(&rules.join(",")));
+    }
     folder.save(context)
 }
 
@@ -390,6 +415,12 @@ fn node_files(
     let sources = sources?;
     let files = create_files(&sources, &config, &Mask::default())?;
     write_node_files(folder, &files)?;
+    let is_compose = Deployment::from_nodes(&sources) == Deployment::Compose;
+    write_overrides(
+        folder,
+        ComposeProject::new(&sources, &files, model).as_ref().filter(|_| is_compose),
+        context,
+    )?;
     folder.stored.sources = fingerprints(&sources);
     Ok((files, false))
 }
@@ -401,6 +432,24 @@ fn write_node_files(folder: &mut Folder, files: &Files) -> Result<(), CliError> 
         folder.write(&path.display().to_string(), &content)?;
     }
     unused.iter().try_for_each(|name| folder.retire(name))
+}
+
+/// Writes the override of each phase. Without a project, removes the Compose files of an earlier run.
+fn write_overrides(
+    folder: &mut Folder,
+    project: Option<&ComposeProject>,
+    context: &Context,
+) -> Result<(), CliError> {
+    let directory = folder.absolute(context).display().to_string();
+    if let Some(project) = project {
+        for stage in Stage::ALL {
+            folder.write(&override_path(stage), project.override_file(stage, &directory).as_bytes())?;
+        }
+    } else if folder.has_overrides() {
+        Stage::ALL.into_iter().try_for_each(|stage| folder.retire(&override_path(stage)))?;
+        folder.retire(FINAL_FILE)?;
+    }
+    Ok(())
 }
 
 /// Records the id of the cluster. Returns an error if the folder belongs to another one.

@@ -12,7 +12,7 @@ use kr_wire::metadata_records::{
 use super::World;
 use super::files::files;
 use super::trees::{KRAFT, MIGRATION, put, tree};
-use crate::deployment::tests::compose_nodes;
+use crate::compose::tests::compose_nodes;
 use crate::source::certificates::Certificate;
 use crate::source::disks::{Disk, Meta, PartitionDir, Use};
 use crate::source::kafka::{HIDDEN, KafkaLogDir, KafkaNode, RunningConfig};

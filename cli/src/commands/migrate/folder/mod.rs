@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use kr_kafka::finding::Symptom;
 use kr_kafka::properties::Properties;
+use kr_migrate::compose::override_path;
 use kr_migrate::config::Stage;
 use kr_migrate::config::effective::broker_id;
 use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources, has_begun};
@@ -294,7 +295,14 @@ impl Folder {
         let mut values = addresses.overridden_by(options);
         // The stored list of all brokers wins over the stored option, because a single broker is down during its restart.
         values.set("bootstrap-server", addresses.get("bootstrap-server").first().map(String::as_str));
+        // The stored map includes the rules of the option.
+        values.set("address-map", addresses.get("address-map").first().map(String::as_str));
         values
+    }
+
+    /// Returns true if the folder has overrides for a Compose file.
+    pub fn has_overrides(&self) -> bool {
+        self.stored.files.contains_key(&override_path(Stage::Controllers))
     }
 
     /// Returns the paths of the generated files of the nodes, relative to the folder.
@@ -302,7 +310,9 @@ impl Folder {
         Stage::ALL.into_iter().flat_map(|stage| {
             let names = self.stored.files.keys();
             names
-                .filter(move |name| Path::new(name).starts_with(stage.directory()))
+                .filter(move |name| {
+                    Path::new(name).starts_with(stage.directory()) && **name != override_path(stage)
+                })
                 .map(move |name| (stage, name))
         })
     }

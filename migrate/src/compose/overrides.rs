@@ -8,9 +8,9 @@ use std::path::Path;
 use kr_text::yaml::{self, Layout};
 use serde_json::{Value, json};
 
-use super::service::{Mount, entries, log_directories, mounts, names, zookeeper_services};
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
+use crate::deployment::service::{Mount, entries, log_directories, mounts, names, zookeeper_services};
 
 /// Fields that a new controller takes from a broker. The others name one container, or suit only a broker.
 const INHERITED: [&str; 13] = [

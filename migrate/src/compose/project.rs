@@ -7,12 +7,12 @@ use kr_kafka::image::Image;
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::ComposeDocument;
 
-use super::service::{
+use crate::config::effective::broker_id;
+use crate::config::{File, Files, Stage, Voter};
+use crate::deployment::service::{
     Storage, address_on_host, host_ports, is_container_name, log_directories, published_listeners,
     service_at, storage, uses_host_network, zookeeper_services,
 };
-use crate::config::effective::broker_id;
-use crate::config::{File, Files, Stage, Voter};
 use crate::model::Model;
 
 /// Services of all nodes, including the new controllers.

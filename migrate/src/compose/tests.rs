@@ -3,6 +3,7 @@
 use std::fs;
 
 use kr_kafka::finding::Severity::{self, Blocker, Error, Warning};
+use kr_kafka::properties::Properties;
 use kr_text::document::yaml_values;
 use kr_text::env_file::{self, Variables};
 use kr_text::settings_file::SettingsFile;
@@ -12,6 +13,7 @@ use super::*;
 use crate::checks::{self, Facts, Verdict};
 use crate::config::{self, ConfigOptions, Files, Stage};
 use crate::convert::Settings;
+use crate::deployment::Deployment;
 use crate::folder::{Fingerprints, changed_sources};
 use crate::model::Model;
 use crate::runbook::Route;

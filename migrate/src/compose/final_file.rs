@@ -12,9 +12,9 @@ use kr_text::yaml::{self, Layout};
 use serde_json::{Value, json};
 
 use super::overrides::append;
-use super::service::{mounts, names, services, zookeeper_services};
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
+use crate::deployment::service::{mounts, names, services, zookeeper_services};
 
 /// Name of the file in the folder.
 pub const FINAL_FILE: &str = "compose.final.yml";
@@ -54,7 +54,7 @@ impl ComposeProject {
                 continue;
             };
             let variables = parse_for_compose(
-                &std::fs::read_to_string(folder.join(node.env_file(stage)))?,
+                &kr_text::file::read(&folder.join(node.env_file(stage)))?,
                 &Variables::new(),
             );
 

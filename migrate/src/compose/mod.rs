@@ -1,0 +1,14 @@
+//! Compose files of a migration: an override for each phase, and the final file without ZooKeeper.
+//!
+//! They are made from the operator's file ([`crate::deployment`]) and the settings of the phases ([`crate::config`]).
+
+mod final_file;
+mod overrides;
+mod project;
+
+pub use final_file::FINAL_FILE;
+pub use overrides::override_path;
+pub use project::{ComposeNode, ComposeProject};
+
+#[cfg(test)]
+pub(crate) mod tests;
