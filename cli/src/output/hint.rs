@@ -26,6 +26,10 @@ const SELECTION: [&str; 5] = ["-b", "--bootstrap-server", "--bootstrap-controlle
 /// Options with which a command uses no cluster.
 const WITHOUT_CLUSTER: [&str; 4] = ["--help", "--list", "--sample", "--version"];
 
+/// Advice for a command that asks a broker in migration mode about the controllers.
+pub(crate) const MIGRATION_HINT: &str =
+    "brokers in migration mode do not report the controllers; `kr migrate status DIR` shows them";
+
 /// Verbs of `kr migrate` that take a folder, besides the gates.
 const VERBS_WITH_FOLDER: [&str; 10] =
     ["brief", "check", "dry-run", "nightly", "plan", "post", "prepare", "rehearse", "status", "verify"];

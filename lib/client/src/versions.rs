@@ -72,6 +72,17 @@ impl NodeVersions {
         if self.profile().store == MetadataStore::ZooKeeper { None } else { self.finalized_epoch }
     }
 
+    /// Returns true for a broker in migration mode: it still uses ZooKeeper, and a KRaft controller may have taken over.
+    pub fn is_migrating_broker(&self) -> bool {
+        self.is_migration_ready && self.profile().store == MetadataStore::ZooKeeper
+    }
+
+    /// Returns true if the controller id in a broker's responses is that of the active controller. Under a KRaft controller,
+    /// brokers name a random broker. A broker in migration mode does not report which kind of controller it has.
+    pub(crate) fn names_active_controller(&self) -> bool {
+        self.profile().store != MetadataStore::KRaft && !self.is_migrating_broker()
+    }
+
     /// Returns true if the node has an API in any version.
     pub fn offers(&self, api: ApiKey) -> bool {
         self.range(api as i16).is_some()

@@ -9,6 +9,7 @@ use kr_ops::error::SLOW_OR_BROKEN;
 use tokio::time::timeout;
 
 use crate::commands::prelude::*;
+use crate::output::hint::MIGRATION_HINT;
 
 /// Maximum time to wait for the active controller. All other data is available from every broker.
 const CONTROLLER_WAIT: Duration = Duration::from_secs(2);
@@ -107,7 +108,6 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let quorum = timeout(wait, client.describe_quorum()).await;
     let controller = match quorum {
         Ok(Ok(quorum)) => quorum.leader,
-        // Without a quorum, as in ZooKeeper mode, the brokers return the real controller.
         Ok(Err(kr_client::Error::Unsupported { .. })) => cluster.controller,
         Ok(Err(error)) if error.class() == ErrorClass::Denied => None,
         Ok(Err(error)) => return Err(error.into()),
@@ -116,6 +116,10 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
             None
         }
     };
+
+    if client.is_migrating().await {
+        context.note(MIGRATION_HINT);
+    }
 
     let knows_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
     let fenced = cluster.brokers.iter().filter(|broker| broker.is_fenced == Some(true)).count();

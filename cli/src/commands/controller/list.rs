@@ -6,6 +6,7 @@ use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
+use crate::output::hint::MIGRATION_HINT;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -62,7 +63,9 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let nodes = lost_quorum::explaining(&client, client.describe_nodes(true)).await?;
     note_unknown_registrations(&nodes, context);
-    if client.profile().await.store == MetadataStore::ZooKeeper {
+    if client.is_migrating().await {
+        context.note(MIGRATION_HINT);
+    } else if client.profile().await.store == MetadataStore::ZooKeeper {
         context.note(
             "it stores its metadata in ZooKeeper; `kr cluster info` names the broker that is the controller",
         );

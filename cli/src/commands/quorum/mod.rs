@@ -11,6 +11,7 @@ use kr_kafka::profile::MetadataStore;
 use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
+use crate::output::hint::MIGRATION_HINT;
 
 /// Verbs of `kr quorum`.
 #[derive(Debug, Subcommand)]
@@ -67,7 +68,9 @@ async fn describe_quorum(client: &Client) -> Result<QuorumStatus, CliError> {
         return Ok(quorum);
     }
 
-    Err(if client.profile().await.store == MetadataStore::ZooKeeper {
+    Err(if client.is_migrating().await {
+        CliError::failed("cannot describe the quorum during this phase of the migration").hint(MIGRATION_HINT)
+    } else if client.profile().await.store == MetadataStore::ZooKeeper {
         CliError::failed("this cluster has no metadata quorum").hint("it stores its metadata in ZooKeeper")
     } else {
         CliError::failed("this cluster reports no metadata quorum")

@@ -20,7 +20,7 @@ use crate::versions::{Feature, NodeVersions};
 pub struct ClusterInfo {
     /// Its id.
     pub cluster_id: Option<String>,
-    /// Broker that accepts changes. With KRaft, this is any broker, which forwards them.
+    /// Active controller. Brokers in KRaft mode or in migration mode do not report it.
     pub controller: Option<NodeId>,
     /// Brokers, ascending by id. Includes fenced brokers only on Kafka 4.0 and newer.
     pub brokers: Vec<ClusterNode>,
@@ -46,10 +46,9 @@ impl Client {
     pub async fn describe_cluster(&self) -> Result<ClusterInfo, Error> {
         let what = "describe the cluster";
         let versions = self.node_versions(Route::Any).await?;
-        let features = versions.features.clone();
         if versions.range(DescribeClusterRequest::KEY).is_none() {
             self.refresh(Topics::Named(&[]), self.options().request_timeout).await?;
-            return Ok(self.of_view(features));
+            return Ok(self.of_view(versions));
         }
         let of_controllers = self.options().controllers;
         let build = |version| {
@@ -63,11 +62,13 @@ impl Client {
         let broker = |broker| cluster_node(broker, knows_fenced);
         let mut brokers: Vec<ClusterNode> = response.brokers.iter().filter_map(broker).collect();
         brokers.sort_by_key(|broker| broker.id);
+
+        let names_controller = of_controllers || versions.names_active_controller();
         Ok(ClusterInfo {
             cluster_id: Some(response.cluster_id.as_str().to_owned()),
-            controller: NodeId::from_wire(response.controller_id.0),
+            controller: if names_controller { NodeId::from_wire(response.controller_id.0) } else { None },
             brokers,
-            features,
+            features: versions.features,
         })
     }
 
@@ -102,6 +103,11 @@ impl Client {
         self.node_versions(Route::Any).await.map(|versions| versions.profile()).unwrap_or_default()
     }
 
+    /// Returns true if the broker in use is in migration mode, which an open connection already knows.
+    pub async fn is_migrating(&self) -> bool {
+        self.node_versions(Route::Any).await.is_ok_and(|versions| versions.is_migrating_broker())
+    }
+
     /// Like [`Client::node_versions`], but always sends a new request, without retries. Needed for
     /// [`NodeVersions::finalized_epoch`], the metadata offset that a KRaft broker has applied, because a cached
     /// response is outdated.
@@ -129,7 +135,7 @@ impl Client {
         Err(Error::Unsupported { address: connection.address().clone(), api: R::NAME, ours })
     }
 
-    fn of_view(&self, features: Vec<Feature>) -> ClusterInfo {
+    fn of_view(&self, versions: NodeVersions) -> ClusterInfo {
         let view = self.view();
         let node = |broker: &crate::cluster_view::Broker| ClusterNode {
             id: broker.id,
@@ -139,9 +145,9 @@ impl Client {
         };
         ClusterInfo {
             cluster_id: view.cluster_id.clone(),
-            controller: view.controller,
+            controller: if versions.names_active_controller() { view.controller } else { None },
             brokers: view.brokers().map(node).collect(),
-            features,
+            features: versions.features,
         }
     }
 }
