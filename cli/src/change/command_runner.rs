@@ -11,7 +11,7 @@ use kr_client::Options;
 use kr_connect::Connect;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_monitor::lab::{Fault, Node};
-use kr_monitor::poller::Adviser;
+use kr_monitor::poller::{Adviser, MigrationSource};
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
 use kr_tui::change::{Command, CommandInput, CommandResult};
@@ -41,6 +41,8 @@ pub struct CommandRunner {
     pub registry: ConfiguredRegistry,
     /// Workers of Kafka Connect.
     pub connect: Option<Connect>,
+    /// Source of the status of a migration.
+    pub migration: Option<MigrationSource>,
     /// Source of the hints for a failed connection.
     pub adviser: Adviser,
     /// Supervisor of a development cluster.
@@ -79,6 +81,10 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
 
     fn connect(&self) -> Option<Connect> {
         self.connect.clone()
+    }
+
+    fn migration(&self) -> Option<MigrationSource> {
+        self.migration.clone()
     }
 
     fn adviser(&self) -> Adviser {

@@ -542,7 +542,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         }
         Command::Tail(args) => Box::pin(consume::tail(args, context)).await,
         Command::Resend(args) => Box::pin(resend::run(&args, context)).await,
-        Command::Tui(args) => Box::pin(tui::run(&args, context)).await,
+        Command::Tui(args) => Box::pin(tui::run(&args, migrate::screen::follow_folder, context)).await,
         Command::Decode(args) => Box::pin(run_decode(args, context)).await,
         Command::Perf(args) => Box::pin(perf::run(&args, context)).await,
         Command::Connect(command) => Box::pin(connect::run(command, context)).await,

@@ -6,10 +6,12 @@ mod args;
 mod contexts;
 mod replay;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use clap::ArgMatches;
 use kr_monitor::format::Zone;
+use kr_monitor::poller::MigrationSource;
 use kr_monitor::recording::RecordingStore;
 use kr_tui::app::{self, AppOptions, ScreenSource};
 use kr_tui::theme::{Glyphs, Palette, Theme};
@@ -21,7 +23,13 @@ use contexts::ConfiguredContexts;
 use kr_text::zone;
 
 /// Runs `kr tui` on a cluster or a recording. With `--export`, converts the recording instead, and needs no terminal.
-pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError> {
+///
+/// `follow_migration` selects the cluster of a folder, and starts to read the status of its migration.
+pub async fn run(
+    args: &TuiArgs,
+    follow_migration: fn(&Path, &ArgMatches, &mut Context) -> Result<MigrationSource, CliError>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     let recording = match &args.replay {
         Some(file) => Some(replay::open_recording(file, args, context)?),
         None => None,
@@ -45,7 +53,11 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
     let source = match recording {
         Some(recording) => recording.show(args.speed)?,
         None => {
-            let contexts = ConfiguredContexts::new(context, args.read_only)?;
+            let migration = match &args.migration {
+                Some(folder) => Some(follow_migration(folder, &args.command_line.0, context)?),
+                None => None,
+            };
+            let contexts = ConfiguredContexts::new(context, args.read_only, migration)?;
             let directory = context.environment.state_dir().map(|state| state.join("recordings"));
             let store =
                 if args.no_record { None } else { directory.map(|directory| RecordingStore { directory }) };

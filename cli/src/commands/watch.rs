@@ -459,7 +459,7 @@ fn detail(change: &Change) -> Value {
         }),
         Change::TopicCreated { partitions, .. } => json!({ "partitions": partitions }),
         Change::PartitionsAdded { from, to, .. } => json!({ "from": from, "to": to }),
-        Change::TopicDeleted { .. } => json!({}),
+        Change::TopicDeleted { .. } | Change::Migration(_) => json!({}),
         Change::Config { resource, key, value } => {
             json!({ "resource": &**resource, "key": &**key, "value": value.as_deref() })
         }

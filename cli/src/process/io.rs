@@ -48,6 +48,17 @@ pub struct Screen {
 }
 
 impl Io {
+    /// Returns streams that ask nothing and print no messages, because the terminal belongs to `kr tui`.
+    pub(crate) fn behind_screen() -> Self {
+        Self {
+            stdin: None,
+            stdin_is_terminal: false,
+            stderr: Box::new(io::sink()),
+            stderr_is_terminal: false,
+            ..Self::of_process()
+        }
+    }
+
     /// Returns the standard streams of this process.
     pub fn of_process() -> Self {
         Self {

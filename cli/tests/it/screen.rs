@@ -53,6 +53,7 @@ impl Screen {
         let supervisor = Some(Remote::new(cluster.cluster_dir().control_socket()));
         let runner = Arc::new(CommandRunner {
             connect: None,
+            migration: None,
             adviser: kr_monitor::poller::Adviser::default(),
             program: kr::PROGRAM,
             global,

@@ -92,6 +92,7 @@ impl Purpose {
             | Observation::Rebalances(_)
             | Observation::Hidden(_)
             | Observation::Nodes(_)
+            | Observation::Migration(_)
             | Observation::UndescribedGroups(_) => false,
         }
     }

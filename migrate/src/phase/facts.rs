@@ -38,6 +38,8 @@ pub struct Facts {
 pub struct ZooKeeper {
     /// `/controller`.
     pub controller: Option<Read<Controller>>,
+    /// `/controller_epoch`, if it is readable.
+    pub controller_epoch: Option<i32>,
     /// `/migration`.
     pub migration: Option<Read<MigrationNode>>,
     /// `/brokers/ids`: when each registered, milliseconds since 1970.
@@ -68,6 +70,7 @@ impl ZooKeeper {
         Self {
             isr_changed_ms: states.map(|(_, node)| node.stat.mtime_ms).max(),
             controller: model.controller.clone(),
+            controller_epoch: model.controller_epoch.clone().and_then(Result::ok),
             migration: model.migration.clone(),
             brokers: model.brokers.keys().filter_map(broker).collect(),
             leftover_brokers: model.leftover_brokers.keys().cloned().collect(),

@@ -50,6 +50,9 @@ pub trait CommandRunner: Send + Sync + 'static {
 
     /// Returns the workers of Kafka Connect, if the context names some.
     fn connect(&self) -> Option<poller::Connect>;
+
+    /// Returns the source of the status of a migration, if the user named its folder.
+    fn migration(&self) -> Option<poller::MigrationSource>;
 }
 
 /// Runs the poller and executes the tasks. Ends when the poller ends or a queue of requests is closed.
@@ -65,6 +68,7 @@ pub async fn run(
     let options = PollOptions {
         adviser: runner.adviser(),
         connect: runner.connect(),
+        migration: runner.migration(),
         ..PollOptions::new(client.clone())
     };
     let polling = poller::run(options, poller_commands, outbox.cluster.clone());

@@ -46,6 +46,8 @@ const TIMELINE_ROWS: u16 = 7;
 const BROKERS_WIDTH: u16 = 35;
 /// Rows that a table in a pane needs besides its data: two borders and the headings.
 const TABLE_FRAME_ROWS: u16 = 3;
+/// Height of the pane of a migration: two lines and the borders.
+const MIGRATION_ROWS: u16 = 4;
 
 /// The rectangles of a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -54,6 +56,8 @@ pub struct Areas {
     pub header: Rect,
     /// Screens, or the path to the page.
     pub tabs: Rect,
+    /// State of a migration, above the overview and the quorum.
+    pub migration: Option<Rect>,
     /// List, or the detail if that is the page.
     pub main: Rect,
     /// Detail beside or below the list.
@@ -80,9 +84,15 @@ impl Areas {
         let [header, tabs, main, cli_equivalent, footer] =
             rows(Rect::new(0, 0, width, height), [Length(1), Length(1), Fill(1), Length(1), Length(1)]);
         let mut areas = Self { header, tabs, main, cli_equivalent, footer, ..Self::default() };
+        if shows_migration(model) {
+            let [migration, rest] = rows(main, [Length(MIGRATION_ROWS), Fill(1)]);
+            areas.migration = Some(migration);
+            areas.main = rest;
+        }
+
         match model.page() {
             Page::List { screen: Screen::Pulse, .. } => {
-                let panes = pulse(model, main);
+                let panes = pulse(model, areas.main);
                 (areas.events, areas.timeline) = (panes.events, panes.timeline);
             }
             Page::List { screen: Screen::Lab, .. } => {}
@@ -186,6 +196,12 @@ pub fn lane_columns(pane: Rect) -> usize {
 pub fn timeline_columns(model: &Model) -> usize {
     let area = Areas::of(model).and_then(|layout| layout.timeline);
     lane_columns(area.unwrap_or(Rect::new(0, 0, model.size.0, 1)))
+}
+
+fn shows_migration(model: &Model) -> bool {
+    let cluster = model.cluster_state();
+    matches!(model.page(), Page::List { screen: Screen::Pulse | Screen::Quorum, .. })
+        && (cluster.migration.status.is_some() || cluster.is_migrating())
 }
 
 /// Returns the number of lines above the list of a screen.

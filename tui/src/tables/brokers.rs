@@ -70,6 +70,7 @@ const COLUMNS: &[Column] = &[
     Column::number("id", "ID", 5, |cluster_state, row| {
         Field::maybe(broker_of(cluster_state, row).map(|b| b.id.0.into()), "-")
     })
+    .measured(Measure::NodeId)
     .about("node.id"),
     Column::text("state", "STATE", 8, |cluster_state, row| {
         broker_of(cluster_state, row).map_or(Field::Missing("-"), |broker| state(cluster_state, broker).0)

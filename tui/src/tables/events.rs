@@ -176,6 +176,7 @@ pub fn subject(change: &Change) -> String {
         Change::Config { resource, .. } => resource.to_string(),
         Change::Feature { name, .. } => name.to_string(),
         Change::Group { id, .. } => id.to_string(),
+        Change::Migration(_) => "migration".to_owned(),
         Change::Blind { .. } => "-".to_owned(),
         Change::Fault { node, .. } => node.map_or("all nodes".to_owned(), |node| format!("node {node}")),
     }
@@ -233,6 +234,7 @@ pub fn describe_event(change: &Change) -> String {
         Change::Group { from, to, .. } => {
             format!("{} -> {}", from.as_deref().unwrap_or("new"), to.as_deref().unwrap_or("gone"))
         }
+        Change::Migration(change) => change.to_string(),
         Change::Blind { reason } => format!("no data: {reason}"),
         Change::Fault { verb, .. } if &**verb == "rebalance" => format!("kr dev {verb} --all"),
         Change::Fault { verb, node } => {

@@ -151,7 +151,9 @@ fn with_units(text: &str, columns: &'static [Column]) -> String {
         // The word continues the value if a number follows a unit, or a unit a number.
         let is_number = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
         let is_piece = is_number(value.chars().last()) != is_number(word.chars().next());
-        (is_piece && measure != Measure::Count).then(|| measure.read(&format!("{value}{word}"))).flatten()
+        (is_piece && matches!(measure, Measure::Bytes | Measure::Seconds))
+            .then(|| measure.read(&format!("{value}{word}")))
+            .flatten()
     };
     let mut words: Vec<String> = Vec::new();
     for word in text.split(' ') {

@@ -124,6 +124,7 @@ const COLUMNS: &[Column] = &[
     Column::number("coordinator", "COORD", 6, |cluster_state, row| {
         Field::maybe(group_of(cluster_state, row).map(|group| group.coordinator.0.into()), "-")
     })
+    .measured(Measure::NodeId)
     .ranked(7)
     .about("broker that coordinates it"),
 ];

@@ -9,6 +9,7 @@ use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 
 use super::events::{self, EVENTS};
+use super::measure::Measure;
 use super::{Column, Entity, Field, RowId, Table};
 use crate::theme::Tone;
 
@@ -35,6 +36,7 @@ const COLUMNS: &[Column] = &[
     Column::number("node", "NODE", 4, |cluster_state, row| {
         Field::maybe(node_of(cluster_state, row).map(|node| node.id.0.into()), "-")
     })
+    .measured(Measure::NodeId)
     .about("node.id"),
     Column::text("state", "STATE", 9, |cluster_state, row| Field::Text(state_of(cluster_state, row).0))
         .toned(|cluster_state, row| state_of(cluster_state, row).1)

@@ -10,6 +10,8 @@ kr_text::named_enum! {
         /// Plain number.
         #[default]
         Count = "a number",
+        /// Id of a node, which is shown without separators.
+        NodeId = "a node id",
         /// Bytes.
         Bytes = "a size such as 812, 1.5KB or 4MiB",
         /// Seconds.
@@ -25,7 +27,7 @@ impl Measure {
     pub fn read(self, text: &str) -> Option<f64> {
         let plain = text.parse().ok();
         match self {
-            Self::Count => plain,
+            Self::Count | Self::NodeId => plain,
             Self::Bytes => plain.or_else(|| Some(parse_bytes(text).ok()? as f64)),
             Self::Seconds => plain.or_else(|| Some(parse_duration(&text.to_lowercase()).ok()?.as_secs_f64())),
         }

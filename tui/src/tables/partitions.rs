@@ -40,6 +40,7 @@ const COLUMNS: &[Column] = &[
     Column::number("leader", "LEAD", 4, |cluster_state, row| {
         Field::maybe(facts(cluster_state, row).and_then(|p| p.leader).map(|id| id.0.into()), "none")
     })
+    .measured(Measure::NodeId)
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.leader))
     .toned(
         |cluster_state, row| {

@@ -50,6 +50,7 @@ const COLUMNS: &[Column] = &[
     Column::number("id", "ID", 5, |cluster_state, row| {
         Field::maybe(replica_of(cluster_state, row).map(|(r, _)| r.id.0.into()), "-")
     })
+    .measured(Measure::NodeId)
     .about("node.id"),
     Column::number("end", "LOG-END", 9, |cluster_state, row| {
         Field::maybe(

@@ -85,6 +85,7 @@ const COLUMNS: &[Column] = &[
     Column::number("coordinator", "COORDINATOR", 11, |cluster, row| {
         Field::maybe(at(cluster, row).and_then(|found| Some(found.listing?.coordinator.0.into())), "-")
     })
+    .measured(Measure::NodeId)
     .ranked(3)
     .about("broker that coordinates it"),
 ];

@@ -260,7 +260,9 @@ fn name(model: &Model) -> String {
         name.push(' ');
         name.push_str(release);
     }
-    if cluster.is_some_and(|cluster| cluster.mode == Some(Mode::ZooKeeper)) {
+    if model.cluster_state().is_migrating() {
+        name.push_str(" migrating");
+    } else if cluster.is_some_and(|cluster| cluster.mode == Some(Mode::ZooKeeper)) {
         name.push_str(" ZooKeeper");
     }
     name

@@ -1,7 +1,7 @@
 //! Draws a table of the model. Values are computed only for visible rows and columns.
 
 use kr_monitor::format::{self, words};
-use kr_monitor::snapshot::HiddenLists;
+use kr_monitor::snapshot::{HiddenLists, UnknownReason};
 use kr_monitor::state::health::{Counts, Health};
 use kr_text::count::counted;
 use ratatui::Frame;
@@ -14,6 +14,7 @@ use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
 use crate::layout::{self, PANE_MARGIN};
 use crate::model::{Model, Screen, overview};
+use crate::tables::measure::Measure;
 use crate::tables::{Column, Field, RowId};
 use crate::theme::{Part, Tone};
 
@@ -39,7 +40,10 @@ pub fn cell(model: &Model, column: &Column, row: RowId) -> Span<'static> {
     let is_missing = matches!(value, Field::Missing(_));
     let before = (column.before)(cluster, row);
     let is_new_leader = before.is_some() && tone == Tone::Leader;
-    let label = (column.label)(cluster, row).unwrap_or_else(|| format_value(value));
+    let label = (column.label)(cluster, row).unwrap_or_else(|| match value {
+        Field::Number(id) if column.measure == Measure::NodeId => id.to_string(),
+        _ => format_value(value),
+    });
     let mut text = changed(model.theme, before, label);
     if is_missing {
         return model.theme.span(text, if tone == Tone::Plain { Tone::Dim } else { tone });
@@ -223,6 +227,11 @@ pub fn draw_why_empty(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         Screen::Transactions | Screen::Acls if model.list().total == 0 => unrecorded::why_empty(model),
         _ if !model.list().filter.is_empty() => "no match (esc clears the filter)".to_owned(),
         Screen::Quorum => match cluster.quorum.as_ref().map(|seen| &seen.value) {
+            Some(Err(UnknownReason::Unsupported(_)))
+                if cluster.is_migrating() || cluster.migration.status.is_some() =>
+            {
+                "the voters appear when the first broker runs in KRaft mode".to_owned()
+            }
             Some(Err(gap)) => format!("unknown quorum state: {gap}"),
             _ => "loading the quorum".to_owned(),
         },

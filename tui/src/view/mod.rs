@@ -16,6 +16,7 @@ mod group;
 mod header;
 mod lab;
 mod list;
+mod migration;
 mod overlays;
 mod pulse;
 mod quorum;
@@ -52,6 +53,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
     header::draw(frame, model, layout.header);
     tabs::draw(frame, model, layout.tabs);
     page(frame, model, &layout);
+    if let Some(area) = layout.migration {
+        migration::draw(frame, model, area);
+    }
     if let Some(area) = layout.events {
         events::draw(frame, model, area);
     }

@@ -9,6 +9,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use super::migration;
 use super::text::{changed, wrap};
 use super::widgets::{DataTable, Heading, Pane, paragraph};
 use crate::model::Model;
@@ -166,6 +167,10 @@ fn no_answer(theme: Theme) -> Line<'static> {
 
 /// Describes a cluster without quorum data.
 fn without_quorum_data(model: &Model) -> Vec<Line<'static>> {
+    if let Some(lines) = migration::active_controller(model) {
+        return lines;
+    }
+
     let theme = model.theme;
     let state = model.cluster_state();
     let cluster = state.cluster.as_ref().map(|seen| &seen.value);
@@ -179,6 +184,10 @@ fn without_quorum_data(model: &Model) -> Vec<Line<'static>> {
             ]
         }
         _ if state.is_quorum_lost() => vec![no_answer(theme)],
+        (_, Some(cluster)) if cluster.mode == Some(Mode::Migration) => vec![
+            theme.line("Active controller unknown", Tone::Plain),
+            theme.line("brokers in migration mode do not report it", Tone::Dim),
+        ],
         (Some(Err(gap)), _) => vec![theme.line(format!("unknown: {gap}"), Tone::Plain)],
         _ => vec![theme.line("loading", Tone::Dim)],
     }

@@ -9,6 +9,7 @@ mod groups;
 mod honesty;
 mod keys;
 mod large;
+mod migration;
 mod noise;
 mod overview;
 mod pages;

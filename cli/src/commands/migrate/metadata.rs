@@ -79,6 +79,9 @@ pub struct MetadataArgs {
     /// True if the controllers come from a folder, so that they do not run before the migration.
     #[arg(skip)]
     pub(super) is_planned: bool,
+    /// Connection options from an earlier call, so that secrets are requested only once.
+    #[arg(skip)]
+    pub(super) known_options: Option<Box<kr_client::Options>>,
 }
 
 impl MetadataArgs {
@@ -187,6 +190,9 @@ impl MetadataArgs {
     pub fn client(&self, context: &mut Context) -> Result<Option<Client>, CliError> {
         if self.controllers.is_empty() {
             return Ok(None);
+        }
+        if let Some(options) = self.known_options.as_deref() {
+            return Ok(Some(Client::unconnected(options.clone())?));
         }
         context.client_at(&self.controllers, self.controller_config.as_deref()).map(Some)
     }

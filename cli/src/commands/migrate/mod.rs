@@ -31,6 +31,7 @@ mod rollback;
 mod route;
 mod runbook;
 mod sample;
+pub(super) mod screen;
 mod source;
 mod state;
 mod status;

@@ -143,13 +143,14 @@ impl SourceArgs {
     /// Returns the same errors as [`SourceArgs::tree`].
     pub async fn phase_nodes(
         &self,
+        at_most: PhaseNodes,
         kept: &mut CachedSource,
         context: &mut Context,
     ) -> Result<Tree, CliError> {
         let tree = match std::mem::take(kept) {
-            CachedSource::Session(session) => self.ask(session, kept).await?,
+            CachedSource::Session(session) => self.ask(session, at_most, kept).await?,
             CachedSource::Nothing if self.is_live() => {
-                self.ask(Box::new(self.zookeeper.reader(context)?), kept).await?
+                self.ask(Box::new(self.zookeeper.reader(context)?), at_most, kept).await?
             }
             CachedSource::Files(followed) => self.follow(Some(followed), kept)?,
             // The files of a single server can be read incrementally.
@@ -171,8 +172,13 @@ impl SourceArgs {
         if tree.get("/brokers").is_none() { Ok(self.tree(context).await?.tree) } else { Ok(tree) }
     }
 
-    async fn ask(&self, mut session: Box<ZooKeeper>, kept: &mut CachedSource) -> Result<Tree, CliError> {
-        let tree = session.phase_nodes().await.map_err(zookeeper::failed)?;
+    async fn ask(
+        &self,
+        mut session: Box<ZooKeeper>,
+        at_most: PhaseNodes,
+        kept: &mut CachedSource,
+    ) -> Result<Tree, CliError> {
+        let tree = session.phase_nodes(at_most).await.map_err(zookeeper::failed)?;
         *kept = CachedSource::Session(session);
         Ok(tree)
     }

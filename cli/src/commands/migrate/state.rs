@@ -15,6 +15,7 @@ use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 use kr_migrate::source::log_facts::LogFacts;
 use kr_migrate::source::metadata_log::MetadataLog;
+use kr_migrate::source::zookeeper::PhaseNodes;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
@@ -35,6 +36,8 @@ const PAUSE: Duration = Duration::from_millis(300);
 /// Amount of data to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Depth {
+    /// Like `PhaseOnly`, but without topics and settings, which only show what the phase waits for.
+    Minimal,
     /// Only the ZooKeeper nodes that determine the phase, for frequent polling.
     PhaseOnly,
     /// All of ZooKeeper and of the metadata log, the log directories of the brokers, and the state of every partition.
@@ -67,6 +70,11 @@ impl<'a> StateReader<'a> {
     /// Returns an error if nothing was specified or a source is invalid. Unresponsive servers are not an error.
     pub(super) async fn read_phase(&mut self, context: &mut Context) -> Result<Facts, CliError> {
         self.read(context, Depth::PhaseOnly).await.map(|(facts, _)| facts)
+    }
+
+    /// Like [`StateReader::read_phase`], but the number of requests does not grow with the number of topics.
+    pub(super) async fn read_minimal(&mut self, context: &mut Context) -> Result<Facts, CliError> {
+        self.read(context, Depth::Minimal).await.map(|(facts, _)| facts)
     }
 
     /// Reads the whole state, adds it to the other inputs, and runs the checks.
@@ -163,10 +171,11 @@ impl<'a> StateReader<'a> {
             return Ok(None);
         }
 
+        let nodes = if depth == Depth::Minimal { PhaseNodes::Basic } else { PhaseNodes::Topics };
         let read = match depth {
-            Depth::PhaseOnly => self
+            Depth::Minimal | Depth::PhaseOnly => self
                 .source
-                .phase_nodes(&mut self.tree, context)
+                .phase_nodes(nodes, &mut self.tree, context)
                 .await
                 .map(|tree| Dump { tree, ..Dump::default() }),
             Depth::Everything => self.source.tree(context).await,
@@ -195,7 +204,7 @@ impl<'a> StateReader<'a> {
         facts: &mut Facts,
     ) -> Result<Option<MetadataLog>, CliError> {
         let read = match depth {
-            Depth::PhaseOnly => {
+            Depth::Minimal | Depth::PhaseOnly => {
                 self.metadata.facts(&mut self.log, context).await.map(|log_facts| (log_facts, None))
             }
             Depth::Everything => {
@@ -300,7 +309,11 @@ async fn brokers(client: &Client, depth: Depth, context: &mut Context) -> Result
     let mut answered: Vec<&mut KafkaNode> =
         nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok()).collect();
     answered.iter_mut().for_each(|node| node.cluster_id.clone_from(&cluster.cluster_id));
-    answered.retain(|node| depth == Depth::Everything || node.mode() == Mode::ZooKeeper);
+    answered.retain(|node| match depth {
+        Depth::Minimal => false,
+        Depth::PhaseOnly => node.mode() == Mode::ZooKeeper,
+        Depth::Everything => true,
+    });
     nodes::add_settings(client, answered, (depth == Depth::PhaseOnly).then_some(&[PROTOCOL_VERSION])).await;
     let mut health = None;
     if depth == Depth::Everything {

@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
 use kr_tui::theme::Palette;
 
 const EXAMPLES: &str = "Examples:
   kr tui
   kr tui -c staging --read-only
+  kr tui --migration migration
   kr tui --theme deuteranopia --ascii
   kr tui --replay dev-20261121-120431.krs --at 12:04:22 --speed 10
   kr tui --replay dev-20261121-120431.krs --at 12:04:22 --press '5 e' --size 120x40 --export why.svg";
@@ -16,6 +17,8 @@ const EXAMPLES: &str = "Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct TuiArgs {
+    #[command(flatten)]
+    pub(super) command_line: CommandLine,
     /// Color theme [default: dark, or mono on terminals without colors]
     #[arg(long, value_enum, value_name = "NAME")]
     pub(super) theme: Option<ThemeName>,
@@ -31,6 +34,9 @@ pub struct TuiArgs {
     /// Do not record this session
     #[arg(long)]
     pub(super) no_record: bool,
+    /// Show the cluster and the progress of a migration, from the folder of `kr migrate prepare`
+    #[arg(long, value_name = "DIR", conflicts_with = "replay")]
+    pub(super) migration: Option<PathBuf>,
     /// Replay a recording (.krs); press w on the screen to see where they are stored
     #[arg(long, value_name = "FILE")]
     pub(super) replay: Option<PathBuf>,
@@ -49,6 +55,31 @@ pub struct TuiArgs {
     /// Keys to press before the export, such as "5 down enter" [default: the recorded page]
     #[arg(long, value_name = "KEYS", requires = "export")]
     pub(super) press: Option<String>,
+}
+
+/// All options as they were typed, because they override those that the folder of a migration stores.
+#[derive(Debug)]
+pub(super) struct CommandLine(pub(super) ArgMatches);
+
+impl Args for CommandLine {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
+}
+
+impl FromArgMatches for CommandLine {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(Self(matches.clone()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        self.0.clone_from(matches);
+        Ok(())
+    }
 }
 
 /// Colour themes.

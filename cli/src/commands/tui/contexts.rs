@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::safety::Guard;
+use kr_monitor::poller::MigrationSource;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_text::shell::option;
@@ -41,8 +42,12 @@ pub(super) struct ConfiguredContexts {
 
 impl ConfiguredContexts {
     /// Resolves the cluster of the command line, without connecting to it.
-    pub(super) fn new(context: &mut Context, is_read_only: bool) -> Result<Self, CliError> {
-        let first = access(context, is_read_only)?;
+    pub(super) fn new(
+        context: &mut Context,
+        is_read_only: bool,
+        migration: Option<MigrationSource>,
+    ) -> Result<Self, CliError> {
+        let first = access(context, is_read_only, migration)?;
         let environment = context.environment.clone();
         let given = &context.global;
         let global = GlobalArgs {
@@ -60,16 +65,10 @@ impl ConfiguredContexts {
         }
         let global = GlobalArgs { context: Some(name.to_owned()), ..self.global.clone() };
         let config = Config::load(&global, &self.environment)?;
-        // The terminal belongs to the screen, so nothing is asked or printed.
-        let io = Io {
-            stdin: None,
-            stdin_is_terminal: false,
-            stderr: Box::new(std::io::sink()),
-            ..Io::of_process()
-        };
+        let io = Io::behind_screen();
         let mut context = Context::new(self.program, global, config, self.environment.clone(), io);
         context.unanswered = self.first.client.unanswered.clone();
-        access(&mut context, self.is_read_only).map_err(|mut error| {
+        access(&mut context, self.is_read_only, None).map_err(|mut error| {
             if error.kind == Kind::Refused || error.message.starts_with("sasl.password") {
                 error.hints.insert(0, format!("to type a password, start `kr tui {}`", option("-c", name)));
             }
@@ -118,7 +117,11 @@ impl Contexts for ConfiguredContexts {
 /// Returns the access to a cluster, with the safety rules of its context.
 ///
 /// `is_read_only` forbids changes even if the context allows them.
-fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, CliError> {
+fn access(
+    context: &mut Context,
+    is_read_only: bool,
+    migration: Option<MigrationSource>,
+) -> Result<ClusterAccess, CliError> {
     let mut client = context.client_options()?;
     let global = context.global.clone();
     let mut config = context.config.clone();
@@ -127,8 +130,9 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
 
     let chosen = config.context.as_ref().map(|context| &context.value);
     let dev_name = chosen.filter(|chosen| chosen.is_dev).map(|chosen| chosen.cluster().to_owned());
+    let servers = if client.controllers { &global.bootstrap_controllers } else { &config.bootstrap.value };
     let settings = Settings {
-        cluster: chosen.map_or_else(|| config.bootstrap.value.join(","), |chosen| chosen.name.clone()),
+        cluster: chosen.map_or_else(|| servers.join(","), |chosen| chosen.name.clone()),
         is_dev: dev_name.is_some(),
         is_read_only: config.safety.read_only,
         may_delete: config.safety.tui_deletes || dev_name.is_some(),
@@ -154,6 +158,7 @@ fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, Cl
         connect: context.connect()?,
         adviser: context.adviser(),
         supervisor,
+        migration,
     };
     Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })
 }

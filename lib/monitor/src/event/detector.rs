@@ -443,6 +443,7 @@ pub fn time_of(seen: &Observation) -> Time {
         Observation::Hidden(seen) => seen.as_of,
         Observation::GroupSummaries(seen) => seen.as_of,
         Observation::Nodes(seen) => seen.as_of,
+        Observation::Migration(seen) => seen.as_of,
         Observation::UndescribedGroups(seen) => seen.as_of,
     }
 }

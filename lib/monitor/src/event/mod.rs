@@ -6,6 +6,7 @@
 
 pub mod detector;
 pub mod known_state;
+pub mod migration;
 pub mod scope;
 
 use std::sync::Arc;
@@ -174,6 +175,8 @@ pub enum Change {
         /// Affected node; `None` stands for all.
         node: Option<NodeId>,
     },
+    /// A migration from ZooKeeper advanced or was rolled back.
+    Migration(migration::MigrationChange),
 }
 
 /// Change of an ISR.
@@ -247,7 +250,7 @@ impl Change {
             Self::Fence(_) => EventKind::Fence,
             Self::Unfence(_) => EventKind::Unfence,
             Self::Shutdown(_) | Self::Registered(_) | Self::Unregistered(_) => EventKind::Broker,
-            Self::Controller { .. } => EventKind::Controller,
+            Self::Controller { .. } | Self::Migration(_) => EventKind::Controller,
             Self::Voters { .. } => EventKind::Voters,
             Self::TopicCreated { .. } | Self::TopicDeleted { .. } | Self::PartitionsAdded { .. } => {
                 EventKind::Topic

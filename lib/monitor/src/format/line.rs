@@ -62,6 +62,7 @@ pub fn describe_change(change: &Change) -> String {
         Change::Group { id, from, to } => {
             format!("group {id}: {} -> {}", text_or(from.as_deref(), "none"), text_or(to.as_deref(), "gone"))
         }
+        Change::Migration(change) => format!("migration: {change}"),
         Change::Blind { reason } => format!("no data: {reason}"),
         Change::Fault { verb, node: Some(node) } => format!("{verb} node {node}"),
         Change::Fault { verb, node: None } => format!("{verb} all"),

@@ -26,6 +26,9 @@ use partition::{Nodes, PartitionState, Reassignments};
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 
+/// `ZkMigrationState.MIGRATION`: the metadata is copied, and changes are also written to ZooKeeper.
+const DUAL_WRITE: i8 = 1;
+
 #[derive(Clone, Debug)]
 struct TopicState {
     name: Arc<str>,
@@ -67,6 +70,7 @@ pub struct LogState {
     changed: BTreeSet<TopicId>,
     gone: BTreeSet<Arc<str>>,
     brokers_changed: bool,
+    is_dual_write: bool,
     /// Number of unreadable records, written by a newer Kafka.
     unreadable: u64,
 }
@@ -95,6 +99,11 @@ impl LogState {
     /// Returns the level of `metadata.version`, if known.
     pub fn metadata_version(&self) -> Option<i16> {
         self.features.get("metadata.version").copied()
+    }
+
+    /// Returns true if the controllers also write to ZooKeeper.
+    pub fn is_dual_write(&self) -> bool {
+        self.is_dual_write
     }
 
     /// Returns true if brokers changed since the last call.
@@ -329,6 +338,10 @@ impl LogState {
                     self.brokers_changed = true;
                     events.push(event(position, Change::Feature { name, from, to }));
                 }
+            }
+            MetadataRecord::ZkMigrationState(record) => {
+                self.is_dual_write = record.zk_migration_state == DUAL_WRITE;
+                self.brokers_changed = true;
             }
             MetadataRecord::ClearElr(record) => self.clear_elr(&record.topic_name),
             _ => {}

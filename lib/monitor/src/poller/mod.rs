@@ -20,6 +20,8 @@ mod exact;
 pub mod groups;
 mod handover;
 pub mod hedge;
+mod migration;
+mod modes;
 mod nodes;
 pub mod observer;
 mod polls;
@@ -52,7 +54,7 @@ use crate::event::Event;
 use crate::event::detector::EventDetector;
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::unrecorded::UnrecordedObservation;
-use crate::snapshot::{Cluster, Known, Observation, Time, TopicConfig, UnknownReason};
+use crate::snapshot::{BrokerPulse, Cluster, Known, Mode, Observation, Time, TopicConfig, UnknownReason};
 use diagnosis::TransactionScan;
 use displayed::DisplayedContent;
 use groups::{GroupPoll, GroupWatch};
@@ -70,6 +72,7 @@ use traffic::{RequestMeter, RequestTotals};
 pub use advice::Adviser;
 pub use command::{DataRequest, PollerCommand};
 pub use kr_connect::Connect;
+pub use migration::MigrationSource;
 
 /// Maximum number of responses that wait to be processed.
 const ANSWERS: usize = 256;
@@ -102,6 +105,8 @@ pub struct PollOptions {
     pub adviser: Adviser,
     /// Workers whose connectors are polled.
     pub connect: Option<Connect>,
+    /// Source of the status of a migration.
+    pub migration: Option<MigrationSource>,
 }
 
 impl PollOptions {
@@ -114,6 +119,7 @@ impl PollOptions {
             needs_log: false,
             adviser: Adviser::default(),
             connect: None,
+            migration: None,
         }
     }
 }
@@ -127,6 +133,12 @@ pub async fn run(
     let meter = RequestMeter::default();
     let client_options = options_for_polls(&options.client, &meter);
 
+    // The tasks end when this set is dropped.
+    let mut side_tasks = JoinSet::new();
+    if let Some(source) = options.migration.clone() {
+        side_tasks.spawn(migration::forward(source, sender.clone()));
+    }
+
     let Some((client, focus)) = connect(&client_options, &options.adviser, &mut commands, &sender).await
     else {
         return;
@@ -134,10 +146,8 @@ pub async fn run(
 
     let (answer_sender, mut answers) = mpsc::channel(ANSWERS);
     let (log_sender, mut log_messages) = mpsc::channel(ANSWERS);
-    // The task ends when this set is dropped.
-    let mut connector_task = JoinSet::new();
     if let Some(connect) = options.connect.clone() {
-        connector_task.spawn(connectors::run(connect, client.clone(), sender.clone()));
+        side_tasks.spawn(connectors::run(connect, client.clone(), sender.clone()));
     }
 
     let mut poller = Poller::new(client.clone(), &options, meter, answer_sender, sender);
@@ -160,7 +170,7 @@ pub async fn run(
             },
             Some(answer) = answers.recv() => poller.handle_finished_poll(answer).await,
             Some(message) = log_messages.recv(), if observer.is_some() => {
-                poller.handle_log_message(message).await
+                poller.handle_log_message(message).await && poller.report_dual_write().await
             }
             _ = every_second.tick() => {
                 poller.schedule_nodes();
@@ -246,6 +256,8 @@ struct FinishedPoll {
 
 enum PollResult {
     Observations(Vec<Observation>),
+    /// Response of a broker with its time, and the mode of the broker.
+    Pulse(Time, BrokerPulse, Option<Mode>),
     Topics(crate::snapshot::Topics, u64),
     Quorum(Box<Known<kr_client::admin::QuorumStatus>>),
     Groups(GroupPoll),
@@ -276,6 +288,10 @@ struct Poller {
     /// Brokers that responded to the last request, most reliable first.
     healthy: VecDeque<NodeId>,
     silent: BTreeSet<NodeId>,
+    /// Last reported mode of each broker.
+    modes: BTreeMap<NodeId, Mode>,
+    /// True if dual write was reported as active.
+    is_dual_write: bool,
     cluster: Option<Cluster>,
     starts_at: Option<Instant>,
     starts: BTreeMap<TopicPartition, Known<Offset>>,
@@ -327,6 +343,8 @@ impl Poller {
             began: Instant::now(),
             healthy: VecDeque::new(),
             silent: BTreeSet::new(),
+            modes: BTreeMap::new(),
+            is_dual_write: false,
             cluster: None,
             starts_at: None,
             starts: BTreeMap::new(),
@@ -433,6 +451,7 @@ impl Poller {
                 input.throughput = self.throughput.next(&input.topics, &self.focus, now);
             }
             PollTask::Nodes => input.nodes = self.node_request(),
+            PollTask::Quorum => input.healthy = self.brokers_for_quorum(),
             _ => {}
         }
         if let Some(DataRequest::Epochs(partition)) = &input.job {
@@ -651,12 +670,12 @@ fn contains_failure(learned: &PollResult) -> bool {
             matches!(**status, Err(UnknownReason::Denied(_) | UnknownReason::Unsupported(_)))
         }
         PollResult::Observations(seen) => seen.iter().any(|seen| match seen {
-            Observation::Pulses(seen) => seen.value.iter().any(|pulse| pulse.round_trip.is_err()),
             Observation::Disks(seen) => seen.value.iter().any(|disks| disks.directories.is_err()),
             Observation::OngoingReassignment(seen) => seen.value.is_err(),
             _ => false,
         }),
         PollResult::Unrecorded(seen) => matches!(seen, UnrecordedObservation::Acls(Err(_))),
+        PollResult::Pulse(_, pulse, _) => pulse.round_trip.is_err(),
         PollResult::Throughput(..) => false,
         PollResult::Groups(_) => false,
         PollResult::Topics(..) | PollResult::Minimums(_) => false,

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::admin::{FollowResult, LogBatch, MetadataFollower, MetadataLeader, MetadataLogResponse};
 use kr_client::{Client, Error, Route};
+use kr_kafka::profile::MetadataStore;
 use kr_wire::fetch::SnapshotId;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use tokio::sync::mpsc;
@@ -29,6 +30,9 @@ const PAUSES: [Duration; 4] =
 
 /// Pause before the next attempt after the cluster refused.
 const REFUSED_PAUSE: Duration = Duration::from_secs(120);
+
+/// Pause between two checks whether the broker in use has left ZooKeeper mode. An open connection needs no request for that.
+const MODE_PAUSE: Duration = Duration::from_secs(2);
 
 /// Time without the log after which brokers are polled instead.
 const LOST_AFTER: Duration = Duration::from_secs(2);
@@ -77,6 +81,8 @@ pub struct NonTopicState {
     pub eligible: Vec<PartitionElr>,
     /// Partitions that are being reassigned.
     pub moving: Vec<OngoingReassignment>,
+    /// True if the controllers also write to ZooKeeper.
+    pub is_dual_write: bool,
 }
 
 fn non_topic_state(state: &LogState) -> NonTopicState {
@@ -85,6 +91,7 @@ fn non_topic_state(state: &LogState) -> NonTopicState {
         metadata_version: state.metadata_version(),
         eligible: state.eligible(),
         moving: state.moving(),
+        is_dual_write: state.is_dual_write(),
     }
 }
 
@@ -121,8 +128,25 @@ pub async fn run(client: Client, sender: mpsc::Sender<LogMessage>) {
                 if is_lost && observer.sender.send(LogMessage::Lost(gap)).await.is_err() {
                     return;
                 }
-                sleep(if is_refused { REFUSED_PAUSE } else { backoff }).await;
+                if is_refused {
+                    pause_after_refusal(&observer.client).await;
+                } else {
+                    sleep(backoff).await;
+                }
             }
+        }
+    }
+}
+
+/// Waits for the next attempt. A cluster with ZooKeeper has no log until it is migrated.
+async fn pause_after_refusal(client: &Client) {
+    if client.profile().await.store != MetadataStore::ZooKeeper {
+        return sleep(REFUSED_PAUSE).await;
+    }
+    loop {
+        sleep(MODE_PAUSE).await;
+        if client.profile().await.store == MetadataStore::KRaft {
+            return;
         }
     }
 }

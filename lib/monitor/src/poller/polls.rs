@@ -56,8 +56,8 @@ impl PollInput {
                 Ok(PollResult::Quorum(Box::new(quorum)))
             }
             PollTask::Pulse(id) => {
-                let pulse = requests::pulse(&self.client, id).await;
-                seen(Observation::Pulses(ObservedValue::new(vec![pulse], system_time(), Source::ApiVersions)))
+                let (pulse, mode) = requests::pulse(&self.client, id).await;
+                Ok(PollResult::Pulse(system_time(), pulse, mode))
             }
             PollTask::Shape => {
                 let cluster = requests::cluster(&self.client, &self.known_brokers).await?;

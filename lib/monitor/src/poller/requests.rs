@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
+use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, Error, Route, Topics};
 use kr_collect::probe_broker;
 use kr_health::nodes::Process;
@@ -42,7 +43,9 @@ pub async fn quorum(
     match hedge.ask(healthy, |route| client.describe_quorum_now(route)).await {
         Ok(status) => Ok(Ok(status)),
         Err(error) if error.is_unsupported() => {
+            let is_migrating = client.is_migrating().await;
             let reason = match client.profile().await.store {
+                _ if is_migrating => "brokers in migration mode do not report the quorum",
                 MetadataStore::ZooKeeper => {
                     "the cluster stores its metadata in ZooKeeper: there is no quorum"
                 }
@@ -57,21 +60,30 @@ pub async fn quorum(
     }
 }
 
-/// Asks a broker about itself. A failure is a result as well.
-pub async fn pulse(client: &Client, id: NodeId) -> BrokerPulse {
+/// Asks a broker about itself, and also returns its mode. A failure is a result as well.
+pub async fn pulse(client: &Client, id: NodeId) -> (BrokerPulse, Option<Mode>) {
     let began = Instant::now();
     match client.node_versions_now(Route::Broker(id)).await {
         Ok(versions) => {
             let missing = || {
                 UnknownReason::Unsupported("the broker does not report which metadata it has applied".into())
             };
-            let applied = versions.finalized_epoch.map(Offset).ok_or_else(missing);
-            BrokerPulse { id, applied, round_trip: Ok(began.elapsed()) }
+            let applied = versions.applied_offset().map(Offset).ok_or_else(missing);
+            (BrokerPulse { id, applied, round_trip: Ok(began.elapsed()) }, mode(&versions))
         }
         Err(error) => {
             let gap = convert::gap(&error);
-            BrokerPulse { id, applied: Err(gap.clone()), round_trip: Err(gap) }
+            (BrokerPulse { id, applied: Err(gap.clone()), round_trip: Err(gap) }, None)
         }
+    }
+}
+
+fn mode(versions: &NodeVersions) -> Option<Mode> {
+    match versions.profile().store {
+        MetadataStore::KRaft => Some(Mode::KRaft),
+        MetadataStore::ZooKeeper if versions.is_migrating_broker() => Some(Mode::Migration),
+        MetadataStore::ZooKeeper => Some(Mode::ZooKeeper),
+        MetadataStore::Undisclosed => None,
     }
 }
 
@@ -103,11 +115,7 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
         brokers.sort_by_key(|broker| broker.id);
     }
 
-    let mode = match profile.store {
-        MetadataStore::KRaft => Some(Mode::KRaft),
-        MetadataStore::ZooKeeper => Some(Mode::ZooKeeper),
-        MetadataStore::Undisclosed => None,
-    };
+    let mode = mode(&versions);
     let zookeeper_controller = if mode == Some(Mode::ZooKeeper) { info.controller } else { None };
     Ok(Cluster {
         id: info.cluster_id.as_deref().map(Arc::from),

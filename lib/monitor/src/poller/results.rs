@@ -31,6 +31,11 @@ impl Poller {
     pub(super) async fn handle_result(&mut self, result: PollResult) -> bool {
         match result {
             PollResult::Observations(seen) => self.report_observations(seen).await,
+            PollResult::Pulse(as_of, pulse, mode) => {
+                let id = pulse.id;
+                let seen = Observation::Pulses(ObservedValue::new(vec![pulse], as_of, Source::ApiVersions));
+                self.report_mode(id, mode).await && self.report_observation(seen).await
+            }
             PollResult::Quorum(status) => {
                 self.nodes.quorum = (*status).clone().ok();
                 self.nodes.is_quorum_silent = false;

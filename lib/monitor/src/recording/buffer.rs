@@ -18,6 +18,7 @@ use crate::recording::RecordedMessage;
 use crate::recording::playback::{PlaybackPosition, PlaybackState};
 use crate::snapshot::Time;
 use crate::state::diagnosis::{Diagnosis, Watched};
+use crate::state::migration::MigrationState;
 
 /// Minimum size of the data between two bases.
 const BASE_BYTES: usize = 64 * 1024;
@@ -248,6 +249,9 @@ impl RecordingBuffer {
         }
         if cluster_state.watched != Watched::default() {
             add(RecordedEntry::Watched(cluster_state.watched.clone()));
+        }
+        if *cluster_state.migration != MigrationState::default() {
+            add(RecordedEntry::Migration(Box::new((*cluster_state.migration).clone())));
         }
         let analyses = cluster_state.group_analyses();
         if !analyses.is_empty() {

@@ -35,6 +35,7 @@ use crate::lab::{Fault, Lab, Node};
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, ObservedValue, Time, TopicColumns, Topics};
 use crate::state::diagnosis::{Diagnosis, Watched};
+use crate::state::migration::MigrationState;
 use crate::state::topic_summary::TopicEntry;
 use crate::state::{ClusterState, GroupAnalysis};
 use crate::stored_as::ErrFirst;
@@ -157,6 +158,8 @@ enum RecordedEntry {
     GroupAnalyses(Vec<(Arc<str>, GroupAnalysis)>),
     /// Summaries of groups and answers of nodes; follows a base frame if there are any.
     Watched(Watched),
+    /// State of a migration; follows a base frame if it is not empty.
+    Migration(Box<MigrationState>),
 }
 
 impl RecordedEntry {
@@ -194,7 +197,12 @@ impl RecordedEntry {
     /// not messages.
     fn into_msg(self, cluster: &ClusterState) -> Option<RecordedMessage> {
         let update = match self {
-            Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) | Self::GroupAnalyses(_) | Self::Watched(_) => {
+            Self::Base(_)
+            | Self::Lab(_)
+            | Self::Diagnosis(_)
+            | Self::GroupAnalyses(_)
+            | Self::Watched(_)
+            | Self::Migration(_) => {
                 return None;
             }
             Self::Tick(time) => return Some(RecordedMessage::Tick(time)),

@@ -125,6 +125,9 @@ impl RecordingReader {
                     self.state.cluster_state.diagnosis = (*diagnosis).into()
                 }
                 RecordedEntry::Watched(watched) => self.state.cluster_state.watched = watched,
+                RecordedEntry::Migration(migration) => {
+                    self.state.cluster_state.migration = (*migration).into()
+                }
                 RecordedEntry::GroupAnalyses(analyses) => {
                     self.state.cluster_state.restore_group_analyses(analyses)
                 }

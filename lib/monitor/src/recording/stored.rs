@@ -124,8 +124,8 @@ mod tests {
     use crate::snapshot::{
         GroupReport, HiddenLists, PartitionReport, ReportedFinding, ReportedOwner, Search, UnknownReason,
     };
-    use crate::state::GroupAnalysis;
     use crate::state::diagnosis::{Derived, Diagnosis, Watched};
+    use crate::state::{ClusterState, GroupAnalysis};
 
     /// Entries with random values in the format of release 0.1. Together they contain every field and every variant.
     const ENTRIES: &[u8] = include_bytes!("testdata/entries-0.1.bin");
@@ -134,8 +134,9 @@ mod tests {
     fn entries_of_release_0_1_are_read_and_written_unchanged() {
         let (mut input, mut written, mut lines) = (ENTRIES, Vec::new(), Vec::new());
         let unrecorded = format!(
-            ", watched: {:?}, derived: {:?}, unrecorded: {:?}",
+            ", watched: {:?}, migration: {:?}, derived: {:?}, unrecorded: {:?}",
             Watched::default(),
+            ClusterState::default().migration,
             Derived::default(),
             Unrecorded::default()
         );

@@ -11,6 +11,7 @@ mod columns;
 mod configs;
 mod diagnosis;
 mod groups;
+pub mod migration;
 pub mod scan_counter;
 pub mod shared;
 pub mod throughput;
@@ -80,6 +81,8 @@ kr_text::named_enum! {
         MetadataLog = "metadata log",
         /// Caused by a command of the user.
         Here = "this screen",
+        /// ZooKeeper and the controllers of a migration.
+        Migration = "migration status",
     }
 
     /// Returns the name on the screen.
@@ -156,6 +159,8 @@ pub enum Mode {
     KRaft,
     /// ZooKeeper; there is no quorum and no controller epoch.
     ZooKeeper,
+    /// ZooKeeper, on a broker that is ready for a KRaft controller or already has one.
+    Migration,
 }
 
 /// Members of the cluster. Brokers are ordered by id.
@@ -169,7 +174,7 @@ pub struct Cluster {
     pub release: Option<Arc<str>>,
     /// Finalized level of `metadata.version`.
     pub metadata_version: Option<i16>,
-    /// Controller in ZooKeeper mode. In KRaft mode it is absent, because brokers return a random broker.
+    /// Controller in ZooKeeper mode. In other modes it is absent, because brokers return a random broker.
     pub zookeeper_controller: Option<NodeId>,
     /// Brokers, including fenced ones if the cluster reports them.
     pub brokers: Vec<Broker>,
@@ -180,7 +185,7 @@ impl Cluster {
     pub fn profile(&self) -> ClusterProfile {
         let store = match self.mode {
             Some(Mode::KRaft) => MetadataStore::KRaft,
-            Some(Mode::ZooKeeper) => MetadataStore::ZooKeeper,
+            Some(Mode::ZooKeeper | Mode::Migration) => MetadataStore::ZooKeeper,
             None => MetadataStore::Undisclosed,
         };
         ClusterProfile::new(store, self.release.as_deref().unwrap_or_default())
@@ -519,4 +524,6 @@ pub enum Observation {
     GroupSummaries(ObservedValue<Vec<Arc<GroupSummary>>>),
     /// Answers of single nodes, and the reason why failed disks may be missing.
     Nodes(Box<ObservedValue<(NodeFacts, Option<UnknownReason>)>>),
+    /// Part of the state of a migration.
+    Migration(ObservedValue<migration::MigrationObservation>),
 }

@@ -64,6 +64,8 @@ fn broker_events(cluster: &ClusterState, broker: NodeId) -> Vec<BrokerEvent> {
 fn controller_changes(cluster: &ClusterState) -> usize {
     let mut epochs = BTreeSet::new();
     let led = cluster.terms.iter().rev().filter(|term| term.leader.is_some());
+    // Controllers from before a migration have no epoch, and say nothing about the quorum.
+    let led = led.filter(|term| term.epoch.is_some() || cluster.known_quorum().is_none());
     // The oldest known controller is not a change.
     let changes = led.filter(|term| term.epoch.is_none_or(|epoch| epochs.insert(epoch))).skip(1);
     changes.filter(|term| cluster.now.since(term.since.latest()) < History::WINDOW).count()

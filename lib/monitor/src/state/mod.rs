@@ -14,6 +14,7 @@ mod groups;
 pub mod health;
 pub(crate) mod history;
 pub mod lag;
+pub mod migration;
 pub mod partition_columns;
 pub mod quorum;
 pub mod samples;
@@ -30,6 +31,7 @@ use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 use serde_with::As;
 
+use crate::event::migration::MigrationChange;
 use crate::event::scope::Scope;
 use crate::event::{BrokerChange, Change, Event, EventTime};
 use crate::format::Zone;
@@ -38,7 +40,7 @@ use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::shared::Shared;
 use crate::snapshot::unrecorded::{Unrecorded, UnrecordedObservation};
 use crate::snapshot::{
-    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Mode, Observation, ObservedValue,
+    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Observation, ObservedValue,
     OngoingReassignment, Partition, PartitionElr, PartitionEnds, Quorum, Reachability, Source, Time,
     TopicColumns, TopicConfig, Topics, UnknownReason,
 };
@@ -48,6 +50,7 @@ use diagnosis::{Derived, Diagnosis, Watched};
 use event_groups::EventGroup;
 use event_index::EventIndex;
 use health::Counts;
+use migration::MigrationState;
 use partition_columns::PartitionColumns;
 use samples::Samples;
 use topic_summary::{BrokerLoad, TopicEntry, TopicSummary};
@@ -173,6 +176,9 @@ pub struct ClusterState {
     /// Results of the polls that cover all groups and nodes.
     #[serde(skip)]
     pub watched: Watched,
+    /// Migration from ZooKeeper to KRaft.
+    #[serde(skip)]
+    pub migration: Shared<MigrationState>,
     /// Cached results, such as that of [`ClusterState::causes`].
     #[serde(skip)]
     pub derived: Derived,
@@ -253,6 +259,7 @@ impl ClusterState {
             Observation::GroupReports(seen) => self.observe_groups(seen),
             Observation::GroupSummaries(seen) => self.observe_summaries(seen.value),
             Observation::Nodes(seen) => self.watched.nodes = Some(Arc::from(seen)),
+            Observation::Migration(seen) => self.migration.observe(seen),
             Observation::Transactions(seen) => self.diagnosis.transactions = seen.value,
             Observation::Rebalances(seen) => self.diagnosis.rebalances = seen.value,
             Observation::Hidden(seen) => self.diagnosis.hidden = seen.value,
@@ -381,6 +388,9 @@ impl ClusterState {
 
             match &event.change {
                 Change::TopicDeleted { topic } => self.forget_topic(topic),
+                Change::Migration(handover @ MigrationChange::Handover { .. }) => {
+                    self.migration.handover = Some((event.when.latest(), handover.clone()));
+                }
                 Change::Config { resource, key, value } => {
                     self.change_config(resource, key, value.as_ref(), event.when.latest());
                 }
@@ -550,17 +560,13 @@ impl ClusterState {
         self.quorum.as_ref().and_then(|seen| seen.value.as_ref().ok())
     }
 
-    /// Returns the active controller: the leader of the quorum, or in ZooKeeper mode the controller in Metadata
-    /// responses.
+    /// Returns the active controller according to the quorum, the status of a migration, or a broker in ZooKeeper mode.
     pub fn controller(&self) -> Option<NodeId> {
-        let cluster = self.cluster.as_ref().map(|seen| &seen.value);
-        match self.known_quorum() {
-            Some(quorum) => quorum.leader,
-            None if cluster.is_some_and(|cluster| cluster.mode == Some(Mode::ZooKeeper)) => {
-                cluster.and_then(|cluster| cluster.zookeeper_controller)
-            }
-            None => None,
+        if let Some(quorum) = self.known_quorum() {
+            return quorum.leader;
         }
+        let of_migration = self.migration_status().and_then(|status| status.ok()?.active_controller());
+        of_migration.or_else(|| self.cluster.as_ref()?.value.zookeeper_controller)
     }
 
     /// Returns the brokers in the order of their ids.

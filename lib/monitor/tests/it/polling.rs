@@ -174,6 +174,28 @@ async fn zookeeper_cluster_has_no_quorum_with_a_reason() {
 }
 
 #[tokio::test]
+async fn controller_id_of_a_broker_in_migration_mode_is_ignored() {
+    for (is_migrating, mode, controller) in
+        [(true, Mode::Migration, None), (false, Mode::ZooKeeper, Some(NodeId(1)))]
+    {
+        let cluster = FakeCluster::start(2);
+        cluster.state().use_zookeeper();
+        cluster.state().is_migration_ready = is_migrating;
+
+        let mut state = kr_monitor::state::ClusterState::default();
+        poll(&cluster.bootstrap())
+            .observed("the mode of a broker", |seen| {
+                state.observe(seen);
+                (state.broker_mode(state.brokers().first()?) == Some(mode)).then_some(())
+            })
+            .await;
+
+        assert_eq!(state.is_migrating(), is_migrating);
+        assert_eq!(state.controller(), controller);
+    }
+}
+
+#[tokio::test]
 async fn new_zookeeper_controller_is_found_with_the_next_poll_of_topics() {
     let cluster = FakeCluster::start(2);
     cluster.state().use_zookeeper();

@@ -35,6 +35,7 @@ fn zookeeper(controller: Option<Controller>, offset: Option<i64>, brokers: &[i32
     };
     Some(ZooKeeper {
         controller: controller.map(Ok),
+        controller_epoch: None,
         migration: offset.map(|offset| Ok(mark(offset))),
         brokers: brokers.iter().map(|id| (*id, NOW - 300_000)).collect(),
         assigned: Some(brokers.iter().copied().collect()),

@@ -189,11 +189,11 @@ impl ZooKeeper {
     ///
     /// # Errors
     /// Returns the same errors as [`ZooKeeper::tree`].
-    pub async fn phase_nodes(&mut self) -> Result<Tree, ZooKeeperError> {
+    pub async fn phase_nodes(&mut self, at_most: PhaseNodes) -> Result<Tree, ZooKeeperError> {
         let heads = self.walk(Some(PhaseNodes::Basic), |_| {}).await?.tree;
         match PhaseNodes::after(&heads) {
-            Some(more) => Ok(self.walk(Some(more), |_| {}).await?.tree),
-            None => Ok(heads),
+            Some(more) if more == at_most => Ok(self.walk(Some(more), |_| {}).await?.tree),
+            _ => Ok(heads),
         }
     }
 

@@ -121,6 +121,7 @@ fn api_versions(state: &FakeState) -> ApiVersionsResponse {
         .with_api_keys(state.apis.iter().map(api).collect())
         .with_finalized_features(state.features.iter().map(finalized).collect())
         .with_finalized_features_epoch(state.applied)
+        .with_zk_migration_ready(state.is_migration_ready)
         .with_supported_features(state.features.iter().map(supported).collect())
 }
 

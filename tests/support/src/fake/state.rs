@@ -47,6 +47,8 @@ pub struct FakeState {
     pub log_dirs: Vec<String>,
     /// Last offset of the metadata log that the brokers have applied.
     pub applied: i64,
+    /// True if the brokers run with `zookeeper.metadata.migration.enable`.
+    pub is_migration_ready: bool,
     /// Steps of transactions, in order.
     pub transactions: Vec<TxnStep>,
     next_producer_id: i64,
@@ -131,6 +133,7 @@ impl FakeState {
             removing: BTreeMap::new(),
             log_dirs: vec!["/data".to_owned()],
             applied: HIGH_WATERMARK - 1,
+            is_migration_ready: false,
             transactions: Vec::new(),
             next_producer_id: 1000,
             next_topic_id: 7,

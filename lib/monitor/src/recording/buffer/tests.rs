@@ -161,6 +161,15 @@ fn diagnosis_is_restored_from_a_later_base() {
 }
 
 #[test]
+fn migration_is_restored_from_a_later_base() {
+    let mut state = RecordedState::default();
+    state.cluster_state.migration.is_dual_write = true;
+    let mut buffer = RecordingBuffer::new(usize::MAX, state);
+    buffer.record(Time(5), &RecordedMessage::Tick(Time(5)));
+    assert!(buffer.state_at(PlaybackPosition::at(Time(5))).unwrap().cluster_state.is_migrating());
+}
+
+#[test]
 fn unrecorded_update_does_not_shift_the_times_of_later_messages() {
     let mut buffer = new();
     buffer.record(Time(1000), &RecordedMessage::Tick(Time(1000)));
