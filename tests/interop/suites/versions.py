@@ -25,6 +25,7 @@ LAST_ZOOKEEPER = {"version": ZOOKEEPER, "mode": "zookeeper"}
 OLD_KRAFT = {"version": ZOOKEEPER, "mode": "kraft"}
 TESTCONTAINERS: dict[str, str] = _TABLES["testcontainers"]
 AVRO: str = _TABLES["avro"]["java"]
+COMPOSE: str = _TABLES["docker"]["compose"]
 STRIMZI_OAUTH: str = _TABLES["strimzi"]["oauth"]
 SPRING_BOOT: dict[str, str] = _TABLES["spring"]
 

@@ -1,0 +1,74 @@
+"""Compose files of clusters with ZooKeeper, in the style of each image, and exports of their metadata."""
+
+import dataclasses
+import json
+
+CLUSTER_ID = "Wy3Nh9XHT0OqHZ0MBN1Zqw"
+
+_ZOOKEEPER = """services:
+  zookeeper:
+    image: {image}
+    ports: ["2181:2181"]
+    environment:
+      ZOOKEEPER_CLIENT_PORT: 2181
+      ALLOW_ANONYMOUS_LOGIN: "yes"
+"""
+_BROKER = """  kafka{id}:
+    image: {kafka}
+    depends_on: [zookeeper]
+    ports: ["{port}:{port}"]
+    volumes: ["data{id}:{data}"]
+    environment:
+      {node_prefix}BROKER_ID: {id}
+      {node_prefix}ZOOKEEPER_CONNECT: zookeeper:2181
+      {prefix}ADVERTISED_LISTENERS: {advertised}
+      {prefix}LISTENER_SECURITY_PROTOCOL_MAP: INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
+      {prefix}INTER_BROKER_LISTENER_NAME: INSIDE
+      {prefix}OFFSETS_TOPIC_REPLICATION_FACTOR: {brokers}
+"""
+
+
+def _port(id):
+    return 9091 + id
+
+
+def _endpoints(id):
+    return [f"INSIDE://kafka{id}:1{_port(id)}", f"OUTSIDE://localhost:{_port(id)}"]
+
+
+@dataclasses.dataclass
+class Setup:
+    """Images of a project, the data directory of its brokers, and the prefixes of their variables."""
+
+    kafka: str
+    zookeeper: str
+    data: str
+    prefix: str = "KAFKA_"
+    # Prefix of the id and of ZooKeeper's address.
+    node_prefix: str = "KAFKA_"
+    derives_listeners: bool = False
+
+    def file(self, brokers):
+        ids = range(1, brokers + 1)
+        text = _ZOOKEEPER.format(image=self.zookeeper)
+        for id in ids:
+            text += _BROKER.format(id=id, port=_port(id), advertised=",".join(_endpoints(id)), brokers=brokers, **vars(self))
+            if not self.derives_listeners:
+                text += f"      {self.prefix}LISTENERS: INSIDE://:1{_port(id)},OUTSIDE://:{_port(id)}\n"
+        return text + "volumes:\n" + "".join(f"  data{id}:\n" for id in ids)
+
+
+CONFLUENT = Setup("confluentinc/cp-kafka:7.9.2", "confluentinc/cp-zookeeper:7.9.2", "/var/lib/kafka/data", derives_listeners=True)
+OLD_BITNAMI = Setup("bitnami/kafka:3.9.0", "bitnami/zookeeper:3.9", "/bitnami")
+BITNAMI = dataclasses.replace(OLD_BITNAMI, prefix="KAFKA_CFG_", node_prefix="KAFKA_CFG_")
+DEBEZIUM = Setup("quay.io/debezium/kafka:3.1", "quay.io/debezium/zookeeper:3.1", "/kafka/data", node_prefix="")
+
+
+def export(brokers):
+    """Returns the content of ZooKeeper for `--zk-dump`."""
+    nodes = {"/cluster/id": {"version": "1", "id": CLUSTER_ID}, "/controller": {"version": 2, "brokerid": 1}, "/controller_epoch": 1}
+    protocols = {"INSIDE": "PLAINTEXT", "OUTSIDE": "PLAINTEXT"}
+    for id in range(1, brokers + 1):
+        registration = {"version": 5, "jmx_port": -1, "endpoints": _endpoints(id), "listener_security_protocol_map": protocols}
+        nodes[f"/brokers/ids/{id}"] = registration
+    return json.dumps({path: {"data": json.dumps(data)} for path, data in nodes.items()})
