@@ -9,7 +9,7 @@ import subprocess
 import termios
 
 from apache_cluster import KR
-from waiting import POLL, until
+from waiting import POLL, run, until
 
 
 class Screen(contextlib.ExitStack):
@@ -40,3 +40,39 @@ class Screen(contextlib.ExitStack):
             return text.replace(" ", "").encode() in re.sub(rb"\x1b\[[0-9;?]*[A-Za-z]| ", b"", self._shown)
 
         until(f"the screen shows {text}", is_drawn, 20, state=lambda: bytes(self._shown[-2000:]))
+
+
+class RecordedScreen(contextlib.ExitStack):
+    """Runs the screen at 80x24, and reads its pages from its recording in a directory. Leaving the context kills it."""
+
+    def __init__(self, options, env, directory):
+        super().__init__()
+        directory.mkdir()
+        self.directory = directory
+        self._env = env | {"TERM": "xterm", "XDG_STATE_HOME": str(directory)}
+        ours, theirs = pty.openpty()
+        self.callback(os.close, ours)
+        self.callback(os.close, theirs)
+        termios.tcsetwinsize(theirs, (24, 80))
+        # Without a reader, the terminal would fill up.
+        for command, stdin, stdout in ((["cat"], ours, subprocess.DEVNULL), ([KR, "tui", *options], theirs, theirs)):
+            process = subprocess.Popen(command, stdin=stdin, stdout=stdout, env=self._env)
+            self.callback(process.wait)
+            self.callback(process.kill)
+
+    def export(self, name, keys):
+        """Writes the page that the keys open, at the end of the recording, to a file. Returns its content, or the error."""
+        recording = until("the recording exists", lambda: next(self.directory.rglob("*.krs"), None))
+        file = self.directory / name
+        file.unlink(missing_ok=True)
+        done = run([KR, "tui", "--replay", recording, "--at", "-1ms", "--press", keys, "--export", file], env=self._env, check=False)
+        return file.read_text() if done.returncode == 0 else done.stderr.decode()
+
+    def wait_for(self, name, keys, *patterns):
+        """Exports a page until it matches all patterns, and returns it."""
+
+        def matching():
+            page = self.export(name, keys)
+            return all(re.search(pattern, page) for pattern in patterns) and page
+
+        return until(f"the screen shows {patterns}", matching, 90, state=lambda: "\n" + self.export(name, keys), poll=1)
