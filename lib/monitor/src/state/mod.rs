@@ -40,7 +40,7 @@ use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::shared::Shared;
 use crate::snapshot::unrecorded::{Unrecorded, UnrecordedObservation};
 use crate::snapshot::{
-    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Observation, ObservedValue,
+    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Mode, Observation, ObservedValue,
     OngoingReassignment, Partition, PartitionElr, PartitionEnds, Quorum, Reachability, Source, Time,
     TopicColumns, TopicConfig, Topics, UnknownReason,
 };
@@ -278,6 +278,11 @@ impl ClusterState {
     fn observe_cluster(&mut self, mut seen: ObservedValue<Cluster>) {
         seen.value.brokers.sort_by_key(|broker| broker.id);
         self.failures.retain(|_, failure| !failure.is_total);
+        if seen.value.mode == Some(Mode::Migration) {
+            // Brokers no longer report the controller, so the end of its term would never be seen.
+            self.terms.retain(|term| term.epoch.is_some());
+        }
+
         let was_capped = self.profile().follows(Rule::CapsMinIsr);
         self.cluster = Some(seen);
         if was_capped != self.profile().follows(Rule::CapsMinIsr) {
