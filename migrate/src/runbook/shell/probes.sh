@@ -78,7 +78,38 @@ probe_unit() {
     progress "warning: the service $name on $host has $dependency, so stopping ZooKeeper also stops $node" >&2
     progress "hint: remove ZooKeeper from that line before you stop it: sudo systemctl edit --full $name" >&2
   fi
+  for setting in ExecCondition ExecStartPre ExecStartPost; do
+    if unit_values "$unit" "$setting" | grep -Eiq 'zookeeper|zkserver|zkcli|[^a-z]zk[^a-z]|ruok|[ :/]218[12]([^0-9]|$)'; then
+      progress "warning: $setting of the service $name on $host seems to need ZooKeeper, so $node may not start without it" >&2
+      progress "hint: remove that command before you move the brokers to KRaft: sudo systemctl edit --full $name" >&2
+    fi
+  done
+  probe_overrides
   if shares_host; then probe_stop; fi
+}
+# An --override takes precedence over the file of every phase.
+probe_overrides() {
+  refused_keys='' warned_keys=''
+  for overridden in $(unit_overrides "$unit"); do
+    case ${node%-*}:$overridden in
+      *:zookeeper.* | *:process.roles | *:controller.quorum.* | *:controller.listener.names | *:control.plane.listener.name | \
+        *:inter.broker.protocol.version | *:broker.id.generation.enable | *:listener.security.protocol.map | \
+        *:authorizer.class.name | *:super.users | controller:*listeners | controller:*log.dir* | controller:broker.id)
+        refused_keys="$refused_keys $overridden" ;;
+      *:broker.* | *:node.id | *:reserved.* | *log.dir* | *listener* | *:security.* | *:sasl.* | *:ssl.* | *:password.* | \
+        *.class* | *:allow.everyone.* | *replication.factor | *:min.insync.replicas | *:num.partitions | *leader.* | *:delete.topic.*)
+        warned_keys="$warned_keys $overridden" ;;
+    esac
+  done
+  # The way back stays open.
+  case ${gate_name:-} in rollback-*) warned_keys=$refused_keys$warned_keys refused_keys='' ;; esac
+
+  [ -z "$warned_keys" ] ||
+    progress "warning: the service $name on $host has --override for$warned_keys; the files of $node must have the same values" >&2
+  [ -n "$refused_keys" ] || return 0
+  missing "a service $name without --override for$refused_keys, which the migration sets in the file of $node"
+  case $node in broker-*) echo "hint: put these settings in the broker's file, and in the copy that kr migrate prepare reads" ;; esac
+  printf '%s\n' "hint: remove these options from ExecStart, which restarts nothing: sudo systemctl edit --full $name"
 }
 # Succeeds if the plan has another node on the host, or if several run there: a host can have several names.
 shares_host() {

@@ -17,6 +17,11 @@ unit_variable() {                                                     # UNIT NAM
   unit_values "$1" Environment | tr -d "\"'" | tr ' ' '\n' | sed -n "s/^$2=//p" | tail -n 1
 }
 unit_program() { unit_values "$1" ExecStart | sed -n 's/^[-+!]*\(\/[^ ]*\).*/\1/p' | tail -n 1; }   # UNIT
+# Prints the keys that the start command overrides. Their values may be secrets.
+unit_overrides() {                                                    # UNIT
+  unit_values "$1" ExecStart | tr -d "\"'" | sed 's/--override=/--override /g' | awk '
+    { for (i = 2; i <= NF; i++) if ($(i - 1) == "--override" && match($i, /^[A-Za-z0-9._-]+/)) print substr($i, 1, RLENGTH) }'
+}
 
 # Prints the properties file that a unit starts Kafka with, or nothing if the unit does not show it.
 unit_settings() (                                                     # UNIT

@@ -133,6 +133,9 @@ fn only_a_binding_dependency_on_zookeeper_gets_a_warning() {
         ("Requires=network.target zookeeper.service", true),
         ("BindsTo=confluent-zookeeper.service\nBindsTo=", true),
         ("Requires=network.target\nAfter=zookeeper.service", false),
+        ("ExecStartPre=/bin/sh -c 'until nc -z localhost 2181; do sleep 1; done'", true),
+        ("ExecStartPre=/bin/wait-for-zookeeper\nExecStartPre=", false),
+        ("ExecStartPre=/bin/nc -z vault 21810", false),
     ] {
         let ran = run_with_unit("brokers", unit, "");
         assert_eq!(
@@ -149,4 +152,27 @@ fn last_step_of_a_rollback_needs_no_drop_in_and_advises_to_disable_the_controlle
     let runbook = rollback(&cluster_of(&made(""), None), Stage::Kraft).expect("there is a way back");
     let ran = run_step(&runbook, "3", MACHINE, &[("unit", USUAL_STOP)]);
     assert!(ran.output.contains("sudo systemctl disable kafka-controller-3003"), "{}", ran.output);
+}
+
+#[test]
+fn override_is_refused_only_if_the_migration_changes_its_key() {
+    for (option, code, is_named) in [
+        ("--override zookeeper.connect=s3cret", 1, true),
+        ("--override='authorizer.class.name=s3cret'", 1, true),
+        ("--override log.dirs=/s3cret", 0, true),
+        ("--override num.io.threads=4", 0, false),
+    ] {
+        let ran = run_with_unit(
+            "brokers",
+            &format!("ExecStart=/bin/kafka-server-start.sh /k/s.properties {option}"),
+            "",
+        );
+        assert_eq!(
+            (ran.code, ran.output.contains("--override for")),
+            (Some(code), is_named),
+            "{}",
+            ran.output
+        );
+        assert!(!ran.output.contains("s3cret"), "{}", ran.output);
+    }
 }
