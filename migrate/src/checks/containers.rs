@@ -11,9 +11,10 @@ use super::software::LAST_LINE;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::{PROTOCOL_VERSION, Voter};
 use crate::deployment::service::{
-    Storage, is_container_name, log_directories, mounts, published_listeners, service_at, services, storage,
+    Storage, is_container_name, log_directories, mounts, published_listeners, service_at, storage,
     uses_host_network, zookeeper_services,
 };
+use crate::deployment::zookeeper_users::{ZooKeeperUsers, names_server};
 use crate::deployment::{Deployment, has_image_of, unmanageable};
 use crate::folder::has_begun;
 use crate::source::kafka::protocol_line;
@@ -114,8 +115,8 @@ fn unfit_services(facts: &Facts<'_>) -> Vec<Symptom> {
     let brokers =
         || nodes.iter().filter(|node| node.is_broker()).filter_map(|node| Some((*node, node.service()?)));
     let mut found: Vec<Symptom> = brokers().flat_map(|(node, service)| of_broker(node, service)).collect();
-    if let Some((broker, service)) = brokers().next() {
-        found.extend(of_zookeeper(broker, service));
+    if let Some((broker, _)) = brokers().next() {
+        found.extend(of_zookeeper(broker, &ZooKeeperUsers::from_nodes(&nodes)));
         let is_new = |file: &&Properties| nodes.iter().all(|node| node.node_id() != file.node_id());
         found.extend(
             facts.controller_files().filter(is_new).filter_map(|file| of_new_controller(file, broker)),
@@ -151,10 +152,18 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
         let fix = "make sure that it runs the start script of the image, and that it does not need ZooKeeper";
         found.push(Symptom::of(&node.name, "has its own command, which was not checked").with_fix(fix));
     }
+    let healthcheck = &service.fields["healthcheck"];
+    if names_server(healthcheck, &zookeeper_services(node)) || healthcheck.to_string().contains("zookeeper") {
+        let evidence =
+            "has a healthcheck that asks ZooKeeper, where a broker in KRaft mode does not register";
+        let fix = "before the migration, make the healthcheck connect to a listener of the broker, for example with \
+            kafka-broker-api-versions; the generated files keep your healthcheck";
+        found.push(Symptom::of(&node.name, evidence).with_fix(fix));
+    }
     found
 }
 
-fn of_zookeeper(broker: &Properties, service: &Service) -> Vec<Symptom> {
+fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom> {
     let servers = zookeeper_services(broker);
     let Some(first) = servers.first() else { return Vec::new() };
     let subject = format!("service {}", first.name);
@@ -164,19 +173,20 @@ fn of_zookeeper(broker: &Properties, service: &Service) -> Vec<Symptom> {
         found.push(Symptom::of(&subject, "publishes no client port on the host").with_fix(fix));
     }
 
-    let users = services(&service.document).filter(|(name, other)| {
-        // The migration replaces the environment of the nodes.
-        let is_node = other["image"] == service.fields["image"];
-        let fields =
-            ["command", "entrypoint", "healthcheck"].into_iter().chain((!is_node).then_some("environment"));
-        let text: String = fields.map(|field| other[field].to_string()).collect();
-        servers.iter().all(|server| server.name != *name)
-            && servers.iter().any(|server| text.contains(&server.address))
-    });
-    let users: Vec<&str> = users.map(|(name, _)| name.as_str()).collect();
-    if !users.is_empty() {
-        let fix = "point these services at the brokers: the final file has no ZooKeeper";
-        found.push(Symptom::of(&subject, format!("is also used by {}", some(users))).with_fix(fix));
+    if !users.kafka_tools.is_empty() {
+        let fix =
+            "point these services at the brokers: after the migration, Kafka no longer updates ZooKeeper";
+        found.push(
+            Symptom::of(&subject, format!("is also used by {}", some(users.kafka_tools.clone())))
+                .with_fix(fix),
+        );
+    }
+    if !users.others.is_empty() {
+        let fix = "the final file keeps ZooKeeper for these services; if they use it only for Kafka, point them at the brokers";
+        found.push(
+            Symptom::of(&subject, format!("may still be needed by {}", some(users.others.clone())))
+                .with_fix(fix),
+        );
     }
     found
 }

@@ -17,6 +17,7 @@ use crate::config::effective::{DynamicConfig, EffectiveConfig, NodeMode, broker_
 use crate::config::principal::{NodeClient, NodeListener};
 use crate::config::rights::{ALLOW_EVERYONE, SUPER_USERS};
 use crate::config::{AUTHORIZER, FLAG, PROTOCOL_VERSION, kafka2, missing_login};
+use crate::deployment::is_image_default;
 use crate::model::Config;
 use crate::source::kafka::KafkaNode;
 use crate::timeline::Step;
@@ -57,7 +58,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: NOT_COMPARED,
         severity: Severity::Warning,
         title: "settings that were not compared with the running brokers",
-        fix: "plan.sh compares them with the files on the machines; without it, or for containers, specify fresh copies with --installed",
+        fix: "plan.sh compares them with the files on the machines; without it, specify fresh copies with --installed",
         rule: rule(Step::Prepare, |facts| Drift::of(facts).not_compared),
     },
 ];
@@ -195,6 +196,9 @@ impl Drift {
                     comparison.differences.extract_if(.., |found| may_be_from_image(file, &found.key));
                 unknown.extend(of_image.map(|difference| difference.key));
                 unknown.extend(comparison.unknown.drain(..));
+                unknown.retain(|key: &String| {
+                    !running.get(key).is_some_and(|value| is_image_default(file, key, value))
+                });
                 self.from_cluster.extend(reported.add(file, comparison, "on the running broker"));
             }
             if let Some(installed) = &configs.installed {
@@ -214,7 +218,13 @@ impl Drift {
         if configs.installed.is_none() && !unknown.is_empty() {
             let evidence =
                 format!("hidden by the broker, or not known here: {}", Vec::from_iter(unknown).join(", "));
-            self.not_compared.push(Symptom::of(&configs.files[0].name, evidence));
+            let mut symptom = Symptom::of(&configs.files[0].name, evidence);
+            if configs.files[0].variables().is_some() {
+                symptom = symptom.with_fix(
+                    "make sure that the container runs with your current variables, or give a copy of the properties file in it to --installed",
+                );
+            }
+            self.not_compared.push(symptom);
         }
     }
 

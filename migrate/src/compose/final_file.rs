@@ -1,4 +1,5 @@
-//! Compose file for the time after the migration: the operator's file with the controllers, and without ZooKeeper.
+//! Compose file for the time after the migration: the operator's file with the controllers, and without ZooKeeper
+//! unless another service needs it.
 //!
 //! It takes the place of that file, so the project, its volumes, relative paths and `${NAME}` references stay the same.
 
@@ -15,6 +16,7 @@ use super::overrides::append;
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
 use crate::deployment::service::{mounts, names, services, zookeeper_services};
+use crate::deployment::zookeeper_users::ZooKeeperUsers;
 
 /// Name of the file in the folder.
 pub const FINAL_FILE: &str = "compose.final.yml";
@@ -109,15 +111,23 @@ impl ComposeProject {
             .collect()
     }
 
+    /// Returns true if a service other than Kafka and its tools may need ZooKeeper.
+    pub(crate) fn keeps_zookeeper(&self) -> bool {
+        let nodes: Vec<_> = self.nodes.iter().map(|node| &node.source).collect();
+        !ZooKeeperUsers::from_nodes(&nodes).others.is_empty()
+    }
+
     /// Removes the services of ZooKeeper, the references to them, and the declarations of volumes that only they use.
+    /// If ZooKeeper stays, only the nodes lose their references.
     fn remove_zookeeper(&self, document: &mut Value) {
         let zookeepers = self.zookeepers();
         let is_zookeeper =
             |reference: &str| reference.split(':').next().is_some_and(|name| zookeepers.contains(name));
-        remove_names(&mut document["services"], is_zookeeper);
-        for service in
-            document["services"].as_object_mut().into_iter().flat_map(|services| services.values_mut())
-        {
+        let is_kept = self.keeps_zookeeper();
+        for (service_name, service) in document["services"].as_object_mut().into_iter().flatten() {
+            if is_kept && self.nodes.iter().all(|node| node.service != *service_name) {
+                continue;
+            }
             for field in ["depends_on", "links", "volumes_from"] {
                 let Some(references) = service.get_mut(field) else { continue };
                 remove_names(references, is_zookeeper);
@@ -126,7 +136,11 @@ impl ComposeProject {
                 }
             }
         }
+        if is_kept {
+            return;
+        }
 
+        remove_names(&mut document["services"], is_zookeeper);
         if let Some(volumes) = document.get_mut("volumes") {
             remove_names(volumes, |volume| {
                 let has_volume =

@@ -13,7 +13,7 @@ use super::*;
 use crate::checks::{self, Facts, Verdict};
 use crate::config::{self, ConfigOptions, Files, Stage};
 use crate::convert::Settings;
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, is_image_default};
 use crate::folder::{Fingerprints, changed_sources};
 use crate::model::Model;
 use crate::runbook::Route;
@@ -61,6 +61,18 @@ fn variables(files: &Files, stage: Stage) -> Variables {
     env_file::parse(
         &files.files.iter().find(|file| file.stage == stage).unwrap().properties.env_file().unwrap(),
     )
+}
+
+fn final_file(nodes: &[Properties]) -> String {
+    let files = generate(nodes);
+    let folder = tempfile::tempdir().unwrap();
+    for file in &files.files {
+        fs::create_dir_all(folder.path().join(file.stage.directory())).unwrap();
+        fs::write(folder.path().join(file.path()).with_extension("env"), file.properties.env_file().unwrap())
+            .unwrap();
+    }
+
+    ComposeProject::new(nodes, &files, None).unwrap().final_file(folder.path()).unwrap()
 }
 
 fn severity(id: &str, properties: &[Properties]) -> Option<Severity> {
@@ -140,6 +152,8 @@ fn service_that_the_script_cannot_migrate_is_reported() {
         ("", "KAFKA_INTER_BROKER_PROTOCOL_VERSION: 3.6", Deployment::Compose, Some(Blocker)),
         ("", "KAFKA_BROKER_RACK: ${RACK:-a}", Deployment::Compose, None),
         ("", "KAFKA_BROKER_RACK: ${RACK}", Deployment::Unknown, Some(Warning)),
+        ("healthcheck: {test: 'zookeeper-shell zk ls /'}", "", Deployment::Compose, Some(Warning)),
+        ("healthcheck: {test: 'nc -z kafka 9092'}", "", Deployment::Compose, None),
         ("network_mode: host", "", Deployment::Compose, None),
         ("network_mode: bridge", "", Deployment::Unknown, Some(Warning)),
         ("volumes: ['./config:/etc/kafka']", "", Deployment::Unknown, Some(Warning)),
@@ -189,15 +203,8 @@ fn overrides_replace_the_environment_and_publish_the_controllers() {
 fn final_file_keeps_volumes_and_references_without_zookeeper() {
     let volumes = "volumes: ['data:/var/lib/kafka/data', './keys:/etc/kafka/secrets']";
     let nodes = compose_nodes(CONFLUENT, volumes, "KAFKA_SSL_KEY_PASSWORD: ${PASSWORD:-a}");
-    let files = generate(&nodes);
-    let folder = tempfile::tempdir().unwrap();
-    for file in &files.files {
-        fs::create_dir_all(folder.path().join(file.stage.directory())).unwrap();
-        fs::write(folder.path().join(file.path()).with_extension("env"), file.properties.env_file().unwrap())
-            .unwrap();
-    }
 
-    let text = ComposeProject::new(&nodes, &files, None).unwrap().final_file(folder.path()).unwrap();
+    let text = final_file(&nodes);
 
     let services = &yaml_values(&text).unwrap()[0]["services"];
     assert!(!text.contains("zk") && text.contains("init: true"), "{text}");
@@ -217,6 +224,7 @@ fn route_from_wurstmeister_keeps_the_data_first() {
         Route::of(&Facts { properties: &compose_nodes(WURSTMEISTER, "", ""), ..Facts::new(&settings, 0) })
             .lines();
     assert!(lines[1].contains("KAFKA_LOG_DIRS") && lines[1].contains("KAFKA_BROKER_ID"), "{lines:?}");
+    assert!(lines[1].contains("KAFKA_BROKER_ID_GENERATION_ENABLE=false"), "{lines:?}");
     assert!(
         lines.concat().contains(CONFLUENT)
             && lines.concat().contains("KAFKA_INTER_BROKER_PROTOCOL_VERSION=2.8"),
@@ -234,4 +242,42 @@ fn debezium_needs_the_name_of_the_listener_between_brokers() {
             expected
         );
     }
+}
+
+#[test]
+fn zookeeper_stays_only_for_a_service_that_is_no_kafka_tool() {
+    for (service, is_kept, expected) in [
+        ("image: solr, environment: {ZK_HOST: 'zk:2181'}", true, Some(Warning)),
+        ("image: clickhouse, depends_on: [zk]", true, Some(Warning)),
+        ("image: clickhouse, depends_on: [zk, kafka], volumes: ['./a.xml:/a.xml']", true, Some(Warning)),
+        ("image: kafka-manager, environment: {ZK_HOSTS: 'zk:2181'}", false, Some(Warning)),
+        ("image: kafka-ui, depends_on: [zk]", false, None),
+    ] {
+        let nodes = compose_nodes(CONFLUENT, "depends_on: [zk]", &format!("\n  other: {{{service}}}"));
+
+        let document = &yaml_values(&final_file(&nodes)).unwrap()[0];
+
+        assert_eq!(severity("F09", &nodes), expected, "{service}");
+        assert_eq!(
+            ["services", "volumes"].map(|part| document[part].get("zk").is_some()),
+            [is_kept; 2],
+            "{service}"
+        );
+        assert_eq!(document["services"]["kafka"]["depends_on"], json!(["controller-3001"]));
+    }
+}
+
+#[test]
+fn switch_of_bitnami_stays_only_in_zookeeper_mode() {
+    let files = generate(&compose_nodes(BITNAMI, "", "KAFKA_ENABLE_KRAFT: 'no'"));
+    for (stage, is_kept) in [(Stage::Migrate, true), (Stage::Controllers, false), (Stage::Kraft, false)] {
+        assert_eq!(variables(&files, stage).contains_key("KAFKA_ENABLE_KRAFT"), is_kept);
+    }
+}
+
+#[test]
+fn only_the_value_of_the_image_counts_as_its_default() {
+    let nodes = compose_nodes(BITNAMI, "", "");
+    assert!(is_image_default(&nodes[0], "log.dirs", "/bitnami/kafka/data"));
+    assert!(!is_image_default(&nodes[0], "log.dirs", "/data"));
 }

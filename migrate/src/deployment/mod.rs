@@ -4,6 +4,7 @@
 //! services. It starts nothing.
 
 pub(crate) mod service;
+pub(crate) mod zookeeper_users;
 
 use std::path::Path;
 
@@ -13,8 +14,8 @@ use kr_kafka::properties::Properties;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-const MERGE_FILES: &str =
-    "save the output of `docker compose config` beside your file, and give that to --properties";
+const MERGE_FILES: &str = "merge your files with `docker compose config >merged.yml`, move the originals to a backup \
+    directory, rename merged.yml to compose.yml, and give that to --properties";
 const USE_FUNCTIONS: &str =
     "give the controllers with --voters, and restart the containers with your own FUNCTIONS";
 
@@ -65,6 +66,25 @@ impl Deployment {
 
 pub(crate) fn has_image_of(node: &Properties, vendor: Vendor) -> bool {
     node.known_image().is_some_and(|image| image.vendor == vendor)
+}
+
+/// Returns true if a node has no variable for a setting, and its image supplies this value.
+pub(crate) fn is_image_default(node: &Properties, key: &str, value: &str) -> bool {
+    let Some(image) = node.known_image().filter(|_| node.get(key).is_none()) else { return false };
+    match (key, value) {
+        ("log.dirs", _) => service::log_directories(node) == [value],
+        ("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512") => image.vendor == Vendor::Bitnami,
+        // The other images start from Kafka's example file.
+        (
+            "offsets.topic.replication.factor"
+            | "transaction.state.log.replication.factor"
+            | "transaction.state.log.min.isr",
+            "1",
+        )
+        | ("group.initial.rebalance.delay.ms", "0")
+        | ("zookeeper.connection.timeout.ms", "18000") => image.vendor != Vendor::Confluent,
+        _ => false,
+    }
 }
 
 /// Returns the reason why no override can be written for a service of a Compose file.

@@ -1,5 +1,7 @@
 //! Notes of a runbook for nodes that are services of a Compose file. The commands are the same as for machines.
 
+use std::path::Path;
+
 use kr_text::shell::operand;
 
 use super::{Cluster, Instruction, remark};
@@ -24,9 +26,31 @@ impl Cluster<'_> {
     pub(super) fn final_compose_file(&self) -> Option<Instruction> {
         let file = self.compose_file()?;
         let final_file = operand(&format!("{}/{FINAL_FILE}", self.directory));
+        let project = self.access.compose.as_ref()?;
+        let action = if project.keeps_zookeeper() { "apply it" } else { "remove ZooKeeper" };
+        let renaming = renaming_advice(&project.document.path).unwrap_or_default();
         Some(remark(format!(
-            "keep a copy of your file, and replace it: `cp {final_file} {file}`; then remove ZooKeeper, which may restart all \
-            nodes at once: `docker compose -f {file} up -d --remove-orphans`"
+            "keep a copy of your file, and replace it: `cp {final_file} {file}`; then {action}, which may restart all \
+            nodes at once: `docker compose -f {file} up -d --remove-orphans`{renaming}"
         )))
+    }
+}
+
+/// Returns the advice for a file that Compose does not read by default.
+fn renaming_advice(path: &Path) -> Option<&'static str> {
+    const ADVICE: &str = ". If you merged this file from others, move those and their override file to a backup directory, and \
+        rename it to compose.yml: otherwise Compose without -f restores the ZooKeeper settings";
+    let is_default = path.file_stem().is_some_and(|stem| stem == "compose" || stem == "docker-compose");
+    (!is_default).then_some(ADVICE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_file_that_compose_does_not_find_needs_a_new_name() {
+        assert!(renaming_advice(Path::new("/app/full.yml")).is_some());
+        assert!(renaming_advice(Path::new("/app/docker-compose.yaml")).is_none());
     }
 }

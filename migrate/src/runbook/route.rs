@@ -31,8 +31,8 @@ const OLD_CLIENTS: &str = "upgrade Java clients before 2.1, librdkafka before 1.
     2.0.2, and clients that are set to a protocol before Kafka 2.1; replace MirrorMaker 1, which Kafka 4 no longer has";
 
 const KEEP_WURSTMEISTER_DATA: &str = "before any container is replaced, set KAFKA_LOG_DIRS to the directory that its broker uses now, \
-    by default /kafka/kafka-logs-HOSTNAME, and KAFKA_BROKER_ID to the id in meta.properties there; that directory must be in a named \
-    volume or on the host";
+    by default /kafka/kafka-logs-HOSTNAME, and KAFKA_BROKER_ID to the id in meta.properties there, for an id above 1000 together with \
+    KAFKA_BROKER_ID_GENERATION_ENABLE=false; that directory must be in a named volume or on the host";
 
 /// Position of a cluster on its way to Kafka 4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]

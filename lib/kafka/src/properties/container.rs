@@ -197,6 +197,10 @@ impl Properties {
             rest.is_some_and(|rest| container.names.contains_key(&key_of(rest)))
         };
         variables.retain(|name, _| !is_setting(name));
+        if self.is_kraft() {
+            // This switch keeps older images of Bitnami in ZooKeeper mode. Newer ones follow the roles.
+            variables.remove("KAFKA_ENABLE_KRAFT");
+        }
         variables.extend(self.entries().map(|(key, value)| (container.name_of(key), as_variable(value))));
 
         for (key, name) in self.known_image().into_iter().flat_map(|image| image.own_variables) {

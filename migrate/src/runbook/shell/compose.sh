@@ -67,7 +67,7 @@ use_compose() {
 
     # With -f, Compose no longer merges these files.
     ! grep -qs "^ *$container:" "${PROJECT_FILE%.*}.override.yml" "${PROJECT_FILE%.*}.override.yaml" ||
-      lacks 'the settings in your override file (--properties with the output of docker compose config)'
+      lacks 'the settings in your override file (replace both files with the output of docker compose config)'
     [ -n "$(project ps -a -q "$container" 2>/dev/null)" ] ||
       lacks 'its container (start it with the override of its phase, or set COMPOSE_PROJECT_NAME)'
     # A volume that was only added to the file is still empty.
