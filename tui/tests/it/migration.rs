@@ -50,3 +50,11 @@ fn pane_fits_on_the_smallest_screen() {
     robot.send(Msg::Resize { columns: 60, rows: 15 });
     robot.expect("phase D copy").press("2").expect("phase D copy");
 }
+
+#[test]
+fn silent_controllers_prevent_an_all_clear() {
+    let has_gap =
+        |status| screen(status).model.cluster_state().gaps().concat().contains("no active controller");
+    assert!(has_gap(MigrationStatus { quorum_leader: Ok(None), ..copying() }));
+    assert!(!has_gap(copying()));
+}

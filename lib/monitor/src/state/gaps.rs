@@ -41,7 +41,11 @@ impl ClusterState {
         let other_cluster = connect.filter_map(|facts| facts.other_cluster.as_ref());
         let of_workers =
             other_cluster.map(|id| format!("the Connect workers belong to another Kafka cluster, {id}"));
-        open.map(|gap| gap.describe()).chain(of_groups).chain(of_workers).collect()
+        open.map(|gap| gap.describe())
+            .chain(of_groups)
+            .chain(of_workers)
+            .chain(self.migration_gap())
+            .collect()
     }
 
     /// Returns the data that the cluster does not offer, or denies as the context expects.

@@ -55,6 +55,14 @@ impl ClusterState {
         self.migration.modes.get(&broker.id).copied()
     }
 
+    /// Returns a gap if the KRaft controllers are in charge and none answers. Perhaps only this machine cannot reach them.
+    pub(super) fn migration_gap(&self) -> Option<String> {
+        let status = self.migration_status()?.ok()?;
+        let is_silent =
+            status.is_taken_over() && status.quorum_leader == Ok(None) && self.known_quorum().is_none();
+        is_silent.then(|| "the controller quorum: no active controller answers".to_owned())
+    }
+
     /// Returns the status of the migration, which is unknown if it is outdated. Returns `None` without a source for it.
     pub fn migration_status(&self) -> Option<Known<&MigrationStatus>> {
         let seen = self.migration.status.as_ref()?;
