@@ -29,16 +29,34 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
       - run: packaging/build --target "$TARGET" --only program
-      - name: Check that the program starts a cluster
-        if: matrix.target == 'aarch64-apple-darwin' || matrix.target == 'x86_64-unknown-linux-gnu'
-        run: |
-          program=$(find target/packages -type f)
-          "$program" dev run -- "$program" broker list
       - uses: actions/upload-artifact@v4
         with:
           name: program-${{ matrix.target }}
           path: target/packages/*
           overwrite: true
+
+  # Two of the programs are cross-compiled, so each starts on a machine of its own kind.
+  start:
+    needs: program
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
+          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+          - { runner: macos-15, target: aarch64-apple-darwin }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 10
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: program-${{ matrix.target }}
+          path: target/programs
+      - name: Check that the program starts a cluster
+        run: |
+          install -m 755 target/programs/* kr
+          ./kr dev run -- ./kr broker list
 
   packages:
     needs: program
@@ -91,7 +109,7 @@ jobs:
           overwrite: true
 
   release:
-    needs: [packages, image]
+    needs: [start, packages, image]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
