@@ -61,17 +61,38 @@ fn given<'a>(facts: &Facts<'a>) -> Vec<&'a Properties> {
 fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
     for node in given(facts) {
-        let Some((service, image)) = node.service().zip(node.known_image()) else { continue };
+        let Some(service) = node.service() else { continue };
         let are_volumes_known = service.unmerged_file.is_none() && service.fields["volumes_from"].is_null();
-        if are_volumes_known && !node.is_unresolved("log.dirs") {
-            found.extend(
+        if !are_volumes_known || node.is_unresolved("log.dirs") {
+            continue;
+        }
+
+        match node.known_image() {
+            Some(image) => found.extend(
                 log_directories(node)
                     .iter()
                     .filter_map(|directory| lost_directory(node, service, image, directory)),
-            );
+            ),
+            None => found.extend(doubtful_data(node, service)),
         }
     }
     found
+}
+
+/// Warns unless the log directories are set and mounted. The defaults and the declared volumes of the image are unknown.
+fn doubtful_data(node: &Properties, service: &Service) -> Option<Symptom> {
+    let directories = log_directories(node);
+    let evidence = match directories
+        .iter()
+        .find(|directory| storage(&service.fields, &[], directory) != Storage::Lasting)
+    {
+        Some(directory) => format!("{directory} is in no volume of the file"),
+        None if directories.is_empty() => {
+            "sets no log.dirs, so its data may be in Kafka's default, /tmp/kafka-logs".to_owned()
+        }
+        None => return None,
+    };
+    Some(Symptom::of(&node.name, evidence).at(Severity::Warning))
 }
 
 fn lost_directory(node: &Properties, service: &Service, image: &Image, directory: &str) -> Option<Symptom> {
@@ -174,8 +195,7 @@ fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom>
     }
 
     if !users.kafka_tools.is_empty() {
-        let fix =
-            "point these services at the brokers: after the migration, Kafka no longer updates ZooKeeper";
+        let fix = "remove ZooKeeper from the settings of these services, and point them at the brokers: after the migration, Kafka no longer updates ZooKeeper";
         found.push(
             Symptom::of(&subject, format!("is also used by {}", some(users.kafka_tools.clone())))
                 .with_fix(fix),

@@ -132,6 +132,8 @@ fn data_outside_a_lasting_volume_is_reported() {
         (CONFLUENT, "volumes: ['data:/kafka']", "", Some(Blocker)),
         (CONFLUENT, "volumes: ['data:/kafka']", "KAFKA_LOG_DIRS: /kafka/a", None),
         (CONFLUENT, "volumes: ['data:/kafka']", "KAFKA_LOG_DIRS: /kafka/a,/kafka2", Some(Blocker)),
+        ("apache/kafka:3.9.1", "volumes: ['data:/data']", "", Some(Warning)),
+        ("apache/kafka:3.9.1", "volumes: ['data:/data']", "KAFKA_LOG_DIRS: /data", None),
         (BITNAMI, "", "", Some(Blocker)),
         (BITNAMI, "volumes: [{type: volume, source: data, target: /bitnami}]", "", None),
         (WURSTMEISTER, "volumes: ['data:/kafka']", "", Some(Blocker)),
