@@ -8,6 +8,7 @@ use std::fmt::Write as _;
 
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
+use kr_maps::CollectMap;
 use ring::digest::{SHA256, digest};
 
 use crate::checks::{registered, some};
@@ -67,7 +68,7 @@ pub fn fingerprint(content: &[u8]) -> String {
 
 /// Returns the fingerprint of each node's file.
 pub fn fingerprints(nodes: &[Properties]) -> Fingerprints {
-    nodes.iter().map(|node| (node.name.clone(), fingerprint(&node.text()))).collect()
+    nodes.iter().map(|node| (node.name.clone(), fingerprint(&node.text()))).collect_map()
 }
 
 /// Returns true if a broker's file or ZooKeeper shows that a migration is running or has ended.

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::secrets::is_secret_config;
+use kr_maps::CollectMap;
 use kr_metadata::image::{Image, Partition, ReplayError, ResourceType};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
@@ -236,7 +237,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
         fields.map(|(field, value)| (("delegation token", token.token_id.clone(), field.to_owned()), value))
     });
 
-    topics.chain(configs).chain(quotas).chain(credentials).chain(acls).chain(tokens).collect()
+    topics.chain(configs).chain(quotas).chain(credentials).chain(acls).chain(tokens).collect_map()
 }
 
 /// Describes the entity of a quota.

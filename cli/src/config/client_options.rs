@@ -3,6 +3,7 @@
 use kr_client::Options;
 use kr_client::options::service::Service;
 use kr_client::options::{OptionsError, Secret, properties};
+use kr_maps::CollectMap;
 use kr_ops::error::Kind;
 
 use super::paths::PathBase;
@@ -79,7 +80,7 @@ impl Config {
         if options.security.protocol().is_sasl() {
             let variables =
                 lookup.environment.variables().map(|(name, value)| (name.to_owned(), Secret::new(value)));
-            options.security.sasl_mut().aws.variables = variables.collect();
+            options.security.sasl_mut().aws.variables = variables.collect_map();
         }
 
         let unsupported = options.security.sasl().unsupported.iter();

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use kr_client::expected_cluster::ExpectedCluster;
 use kr_devcluster::{ClusterDir, is_valid_name};
+use kr_maps::CollectMap;
 
 use super::{Config, ValueSource, dev_login, split};
 use crate::process::environment::Environment;
@@ -41,5 +42,5 @@ impl Config {
 
 fn current_ids(root: &Path) -> BTreeMap<String, String> {
     let states = ClusterDir::all(root).into_iter().filter_map(|directory| directory.state().ok()?);
-    states.map(|state| (state.name, state.cluster_id)).collect()
+    states.map(|state| (state.name, state.cluster_id)).collect_map()
 }

@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
+use kr_maps::CollectMap;
 use kr_text::properties;
 
 use super::paths::PathBase;
@@ -86,7 +87,7 @@ pub struct Providers<'a>(BTreeMap<&'a str, &'a str>);
 impl<'a> Providers<'a> {
     /// Collects the settings from properties in increasing order of precedence.
     pub fn of(properties: impl Iterator<Item = (&'a str, &'a str)>) -> Self {
-        Self(properties.filter(|(key, _)| is_setting(key)).collect())
+        Self(properties.filter(|(key, _)| is_setting(key)).collect_map())
     }
 
     /// Returns true if a value has a variable whose provider is not listed. As in Java, it stays unchanged.

@@ -12,6 +12,7 @@ use kr_client::file_lock::UpdateLock;
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
 use kr_health::{Data, Expectations};
+use kr_maps::CollectMap;
 use kr_ops::error::Kind;
 use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
@@ -337,7 +338,7 @@ impl Store {
         let entry = ContextEntry {
             bootstrap_servers: bootstrap.to_vec(),
             managed_by: Some(DEV.to_owned()),
-            properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect(),
+            properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect_map(),
             ..ContextEntry::default()
         };
         self.contexts.insert(name.to_owned(), entry);

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use kr_maps::CollectMap;
 use kr_text::count::counted;
 use serde::Deserialize;
 
@@ -71,7 +72,7 @@ pub(super) async fn api_versions(call: &mut Call) -> Result<(), ScriptError> {
     for ListedBroker { id, address, rack, .. } in active_brokers(call).await? {
         let known = kr_wire::api::rows().iter().filter(|api| api.broker);
         let mut lines: BTreeMap<i16, String> =
-            known.map(|api| (api.key, format!("\t{}({}): UNSUPPORTED", api.name, api.key))).collect();
+            known.map(|api| (api.key, format!("\t{}({}): UNSUPPORTED", api.name, api.key))).collect_map();
         lines.extend(
             ranges.iter().filter(|range| range.node == id).map(|range| (range.key, range_line(range))),
         );

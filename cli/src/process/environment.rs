@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use kr_maps::CollectMap;
 use tokio::runtime::{Builder, Runtime};
 
 /// Environment variables and the directories derived from them.
@@ -28,7 +29,7 @@ impl Environment {
             Some((name, value.ok()?))
         };
         Self {
-            variables: std::env::vars_os().filter_map(text).collect(),
+            variables: std::env::vars_os().filter_map(text).collect_map(),
             current_dir: std::env::current_dir().ok(),
             system_config: Some(PathBuf::from("/etc/kr/config.toml")),
             new_runtime: None,
@@ -37,7 +38,7 @@ impl Environment {
 
     /// Creates an environment with exactly these variables.
     pub fn of(variables: impl IntoIterator<Item = (String, String)>) -> Self {
-        Self { variables: variables.into_iter().collect(), ..Self::default() }
+        Self { variables: variables.into_iter().collect_map(), ..Self::default() }
     }
 
     /// Sets the current directory.

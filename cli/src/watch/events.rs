@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use serde_json::{Value, json};
 
 use crate::error::CliError;
@@ -41,7 +42,7 @@ impl PreviousItems {
                 Some(_) => {}
             }
         }
-        self.known = found.into_iter().collect();
+        self.known = found.into_iter().collect_map();
         Ok(lines)
     }
 }

@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use kr_maps::CollectMap;
 use kr_node::Roles;
 use kr_wire::metadata_records::MetadataRecord;
 
@@ -289,7 +290,8 @@ fn spec_with_separate_roles(spec: &Spec, adopted: &AdoptedNodes, earlier: Option
         ..spec.clone()
     };
     if let Some(earlier) = earlier {
-        separate.properties = earlier.properties.clone().into_iter().chain(spec.properties.clone()).collect();
+        separate.properties =
+            earlier.properties.clone().into_iter().chain(spec.properties.clone()).collect_map();
         separate.profile = spec.profile.or(Some(earlier.profile));
         separate.secure = earlier.secure;
         separate.port = spec.port.or(Some(0));

@@ -8,6 +8,7 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use kr_maps::CollectMap;
 use kr_node::Level;
 use kr_server::LogSink;
 
@@ -126,7 +127,7 @@ pub struct Reader {
 impl Reader {
     /// Creates a reader for these logs.
     pub fn new(dir: PathBuf, names: impl IntoIterator<Item = String>) -> Self {
-        Self { dir, sources: names.into_iter().map(|name| (name, 0)).collect() }
+        Self { dir, sources: names.into_iter().map(|name| (name, 0)).collect_map() }
     }
 
     /// Returns all complete lines that were not returned before, sorted by time. A missing log counts as empty.

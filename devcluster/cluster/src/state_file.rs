@@ -9,6 +9,7 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use kr_client::private_file::write_private_unsynced;
+use kr_maps::CollectMap;
 use kr_node::{Listeners, Profile, Roles};
 use serde::{Deserialize, Serialize};
 
@@ -284,7 +285,7 @@ impl State {
 
     fn with_fixed_positions(&self) -> Self {
         let positions = self.brokers().map(|broker| (broker.id, self.broker_position(broker.id)));
-        Self { broker_positions: positions.collect(), ..self.clone() }
+        Self { broker_positions: positions.collect_map(), ..self.clone() }
     }
 
     /// Returns the addresses of the brokers for clients on other machines, as in `bootstrap.servers`. `None` if there

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_devcluster::{NodeState, State};
+use kr_maps::CollectMap;
 use kr_wire::batch::{Batch, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::control::{
@@ -35,8 +36,7 @@ impl CopiedVoters {
     ) -> Result<Self, InterchangeError> {
         let names = state.properties.get("controller.listener.names");
         let listener = names.and_then(|names| names.split(',').next()).unwrap_or("CONTROLLER");
-        let ports: BTreeMap<_, _> =
-            state.controllers().map(|node| (NodeId(node.id), node.controller_port)).collect();
+        let ports = state.controllers().map(|node| (NodeId(node.id), node.controller_port)).collect_map();
         let mut copied = Self { voters: Vec::new(), listener: listener.trim().to_ascii_uppercase(), ports };
         for node in voting(state, original) {
             copied.voters.push(KraftVoter {

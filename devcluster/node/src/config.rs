@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use kr_coordinator::{GroupConfig, ShareStateConfig, TxnConfig};
 use kr_kafka::quota::ENFORCE_QUOTAS;
+use kr_maps::CollectMap;
 use kr_wire::ids::{DirectoryId, NodeId};
 use kr_wire::metadata_records::MetadataRecord;
 
@@ -210,7 +211,7 @@ impl NodeConfig {
     pub fn effective_properties(&self) -> BTreeMap<String, String> {
         let profile = self.profile.properties();
         let mut properties: BTreeMap<String, String> =
-            profile.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+            profile.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect_map();
         properties.extend(self.own_properties().map(|(name, value)| (name.to_owned(), value)));
         properties.extend(self.properties.clone());
         if let Ok(listeners) = self.listeners(&self.properties) {

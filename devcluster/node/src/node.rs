@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use kr_coordinator::{ForcedRebalance, GroupAction};
 use kr_log::LogError;
+use kr_maps::CollectMap;
 use kr_metadata::image::ResourceType;
 use kr_wire::ids::NodeId;
 use kr_wire::time::{Mono, Now};
@@ -251,7 +252,7 @@ impl Node {
                 applied: self.quorum.applied(),
                 directory: self.quorum.raft.directory(),
                 kraft_version: self.quorum.raft.kraft_version(),
-                voters: self.quorum.raft.voters().keys().map(|key| (key.id, key.directory)).collect(),
+                voters: self.quorum.raft.voters().keys().map(|key| (key.id, key.directory)).collect_map(),
             },
             active_controller: self.is_active_controller(),
             controller: self.controller_status(),

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_metadata::Image;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset};
 
@@ -72,7 +73,7 @@ impl ControllerStatus {
     pub(crate) fn of(image: &Image, compares_logs: bool) -> Self {
         let unfenced =
             image.brokers().filter(|broker| !broker.fenced).map(|broker| (broker.id, broker.epoch));
-        let mut status = Self { unfenced: unfenced.collect(), ..Self::default() };
+        let mut status = Self { unfenced: unfenced.collect_map(), ..Self::default() };
         for topic in image.topics() {
             for (index, partition) in &topic.partitions {
                 if let Some(preferred) = partition.preferred_leader()

@@ -7,6 +7,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
 use crate::config::Stored;
@@ -82,7 +83,7 @@ impl LogView {
                 .iter()
                 .filter(|snapshot| snapshot.id.end >= stored.log_start && snapshot.id.end > Offset::ZERO)
                 .map(|snapshot| (snapshot.id, snapshot.size))
-                .collect(),
+                .collect_map(),
         }
     }
 

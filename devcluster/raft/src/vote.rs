@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use crate::rpc::ReplicaKey;
@@ -65,7 +66,7 @@ pub(crate) struct Tally {
 impl Tally {
     /// Creates a tally that contains only the candidate's own vote, if the candidate is a voter.
     pub(crate) fn new(voters: &VoterSet, candidate: NodeId) -> Self {
-        let answers = voters.ids().map(|id| (id, (id == candidate).then_some(true))).collect();
+        let answers = voters.ids().map(|id| (id, (id == candidate).then_some(true))).collect_map();
         Self { answers, majority: voters.majority() }
     }
 

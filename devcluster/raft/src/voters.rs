@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::{DirectoryId, NodeId, Offset};
 
 use crate::rpc::{Endpoint, ReplicaKey};
@@ -32,7 +33,7 @@ pub struct VoterSet {
 impl VoterSet {
     /// Creates a set. If an id occurs twice, the later voter replaces the earlier one.
     pub fn new(voters: impl IntoIterator<Item = (NodeId, Voter)>) -> Self {
-        Self { voters: voters.into_iter().collect() }
+        Self { voters: voters.into_iter().collect_map() }
     }
 
     /// Returns a copy in which the node is this voter.
@@ -129,7 +130,7 @@ pub(crate) struct VoterHistory {
 
 impl VoterHistory {
     pub(crate) fn new(static_voters: VoterSet, stored: &[(Offset, VoterSet)]) -> Self {
-        Self { static_voters, sets: stored.iter().cloned().collect() }
+        Self { static_voters, sets: stored.iter().cloned().collect_map() }
     }
 
     /// Returns the current voters.
@@ -164,7 +165,7 @@ impl VoterHistory {
 
     /// Replaces all sets by that of a snapshot that ends at `end`.
     pub(crate) fn restart(&mut self, end: Offset, set: Option<VoterSet>) {
-        self.sets = set.map(|set| (end, set)).into_iter().collect();
+        self.sets = set.map(|set| (end, set)).into_iter().collect_map();
     }
 
     /// Forgets the sets that were replaced before the log start offset.

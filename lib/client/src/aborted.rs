@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::batch::Batch;
 use kr_wire::compression::Limit;
 use kr_wire::control::control_type;
@@ -23,7 +24,7 @@ pub(crate) struct AbortedProducers {
 impl AbortedProducers {
     pub fn new(transactions: &[AbortedTransaction]) -> Self {
         let key = |aborted: &AbortedTransaction| ((aborted.first_offset, aborted.producer_id), ());
-        Self { ahead: transactions.iter().map(key).collect(), open: BTreeSet::new() }
+        Self { ahead: transactions.iter().map(key).collect_map(), open: BTreeSet::new() }
     }
 
     /// Advances to a batch. Returns true if it belongs to an aborted transaction.

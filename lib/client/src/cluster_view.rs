@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId};
 use kr_wire::leader_hint::NodeEndpoint;
@@ -204,7 +205,7 @@ fn brokers(response: &MetadataResponse) -> BTreeMap<NodeId, Broker> {
         let rack = broker.rack.as_ref().map(|rack| rack.as_str().to_owned());
         Some((id, Broker { id, address, rack }))
     };
-    response.brokers.iter().filter_map(broker).collect()
+    response.brokers.iter().filter_map(broker).collect_map()
 }
 
 /// Combines two versions of a topic. Each partition is taken from the version with the higher leader epoch.

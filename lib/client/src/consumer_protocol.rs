@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::PartitionId;
 use kr_wire::primitives::{Decoded, Reader, Writer};
 
@@ -74,7 +75,7 @@ pub fn range(
     partitions: &BTreeMap<Arc<str>, i32>,
 ) -> BTreeMap<String, Vec<TopicPartition>> {
     let mut shares: BTreeMap<String, Vec<TopicPartition>> =
-        members.keys().map(|member| (member.clone(), Vec::new())).collect();
+        members.keys().map(|member| (member.clone(), Vec::new())).collect_map();
     for (topic, count) in partitions {
         let wanting: Vec<&String> =
             members.iter().filter(|(_, topics)| topics.contains(topic)).map(|(member, _)| member).collect();

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic, IsolationLevel,
@@ -98,7 +99,7 @@ pub(crate) async fn fetch(
     let topics = by_topic(wanted, options);
     // The response may contain only the ids.
     let names: BTreeMap<TopicRef, Arc<str>> =
-        topics.iter().map(|(topic, _)| (naming.reference(topic), Arc::clone(topic))).collect();
+        topics.iter().map(|(topic, _)| (naming.reference(topic), Arc::clone(topic))).collect_map();
     let topic = |(topic, partitions): (Arc<str>, Vec<FetchPartition>)| FetchTopic {
         topic: naming.reference(&topic),
         partitions,

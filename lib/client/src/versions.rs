@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_kafka::features::METADATA_VERSION;
 use kr_kafka::profile::{ClusterProfile, MetadataStore};
+use kr_maps::CollectMap;
 use kr_wire::api::ApiKey;
 use kr_wire::messages::ApiVersionsResponse;
 
@@ -48,7 +49,7 @@ impl NodeVersions {
                 Some(key.max_version_level);
         }
         Self {
-            ranges: ranges.collect(),
+            ranges: ranges.collect_map(),
             features: features.into_values().collect(),
             finalized_epoch: (response.finalized_features_epoch >= 0)
                 .then_some(response.finalized_features_epoch),

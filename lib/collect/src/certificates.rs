@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use kr_client::connection::probe::probe;
 use kr_client::{Address, Client, Error};
 use kr_health::nodes::Certificate;
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 
@@ -62,7 +63,7 @@ impl CertificateReader {
             }
         }
         let certificates = brokers.iter().filter_map(|id| Some((*id, known.get(id)?.certificate.clone())));
-        (certificates.collect(), errors)
+        (certificates.collect_map(), errors)
     }
 
     fn is_current(&self, id: NodeId, now_ms: i64) -> bool {

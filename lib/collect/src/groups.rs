@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_health::{GroupEvidence, GroupObservation, MARKERS_MAX, NextRecord, Quotas, Since, stays_blocked};
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -82,7 +83,7 @@ pub async fn group_positions(
 /// Returns positions that have only their committed offsets.
 fn without_bounds(consumed: ConsumedPartitions) -> Positions {
     let position = |committed| Position { committed, ..Position::default() };
-    consumed.into_iter().map(|(partition, committed)| (partition, position(committed))).collect()
+    consumed.into_iter().map(|(partition, committed)| (partition, position(committed))).collect_map()
 }
 
 /// Looks up an offset in each partition, which may have none. Partitions whose lookup fails are left out.
@@ -97,7 +98,7 @@ pub(super) async fn offsets(
     }
     let wanted: Vec<_> = partitions.into_iter().map(|partition| (partition.clone(), at)).collect();
     let found = client.offsets_now(&wanted, isolation).await.into_iter();
-    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect()
+    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect_map()
 }
 
 /// Reads the first unread record of partitions with lag, for its timestamp and to recognize transaction markers.
@@ -155,7 +156,10 @@ pub async fn has_unread_records(
     }
 
     let found = first_records(client, &offsets, &open_transaction_starts(positions.iter())).await;
-    found.into_iter().map(|(partition, first)| (partition, first.map(|record| record.is_some()))).collect()
+    found
+        .into_iter()
+        .map(|(partition, first)| (partition, first.map(|record| record.is_some())))
+        .collect_map()
 }
 
 /// Returns the last stable offset of each partition that has an open transaction.
@@ -165,7 +169,7 @@ fn open_transaction_starts<'a>(
     positions
         .filter(|(_, position)| position.log.stable_end < position.log.end)
         .filter_map(|(partition, position)| Some((partition.clone(), position.log.stable_end?)))
-        .collect()
+        .collect_map()
 }
 
 /// Returns the first wanted offset of each partition, for at most this number of partitions.
@@ -201,9 +205,9 @@ async fn first_records(
     let mut found = client.find_record_times(offsets, IsolationLevel::ReadCommitted).await;
 
     let at_end = offsets.iter().filter(|(partition, _)| !matches!(found.get(partition), Some(Ok(Some(_)))));
-    let undecided: BTreeMap<_, _> = at_end
+    let undecided = at_end
         .filter_map(|(partition, offset)| Some((partition.clone(), *offset.max(open_from.get(partition)?))))
-        .collect();
+        .collect_map();
     if !undecided.is_empty() {
         found.extend(client.find_record_times(&undecided, IsolationLevel::ReadUncommitted).await);
     }
@@ -225,7 +229,7 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
     for case in cases {
         let old_topics = topics_with_old_records(case).into_iter();
         case.retention_ms =
-            old_topics.filter_map(|topic| Some((topic.clone(), *retention_ms.get(&topic)?))).collect();
+            old_topics.filter_map(|topic| Some((topic.clone(), *retention_ms.get(&topic)?))).collect_map();
         if may_be_limited(case) {
             case.quotas.clone_from(&quotas);
         }
@@ -233,11 +237,11 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
         case.unreadable = partitions_without_end(case)
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), why_unreadable(&partition, &topics)?)))
-            .collect();
+            .collect_map();
         case.open = blocked_partitions(case)
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), open_transactions.get(&partition)?.clone())))
-            .collect();
+            .collect_map();
         if !case.open.is_empty() {
             case.transactional_ids.clone_from(&transactional_ids);
         }
@@ -297,7 +301,7 @@ async fn retention_ms(client: &Client, cases: &[GroupEvidence]) -> BTreeMap<Stri
         let ms = values.get("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)?;
         values.get("cleanup.policy")?.contains("delete").then_some((topic, ms))
     };
-    configs.into_iter().filter_map(retention).collect()
+    configs.into_iter().filter_map(retention).collect_map()
 }
 
 fn may_be_limited(case: &GroupEvidence) -> bool {
@@ -324,7 +328,7 @@ async fn transactional_ids(
 
     let filter = TransactionFilter { producer_ids, states: vec!["Ongoing".to_owned()], longer_than_ms: None };
     let listed = client.list_transactions(&filter).await.unwrap_or_default();
-    listed.transactions.into_iter().map(|listing| (listing.producer_id, listing.id)).collect()
+    listed.transactions.into_iter().map(|listing| (listing.producer_id, listing.id)).collect_map()
 }
 
 /// Topics by name, or the reason why they cannot be described.
@@ -349,7 +353,7 @@ fn why_unreadable(partition: &TopicPartition, topics: &Result<Topics, Error>) ->
 fn subscribed(seen: &GroupObservation) -> BTreeMap<String, Vec<TopicPartition>> {
     let names = seen.group.members.iter().flat_map(|member| member.topics.iter().flatten());
     let mut topics: BTreeMap<String, Vec<TopicPartition>> =
-        names.map(|name| (name.clone(), Vec::new())).collect();
+        names.map(|name| (name.clone(), Vec::new())).collect_map();
     for partition in seen.positions.keys() {
         if let Some(partitions) = topics.get_mut(&*partition.topic) {
             partitions.push(partition.clone());

@@ -12,6 +12,7 @@ use kr_client::{Address, Client, Error, Options, Route, Topics};
 use kr_health::nodes::{Disk, NodeFacts, Process, QuorumView, Setting, Settings, VoterProbe};
 use kr_health::{BrokerState, Data, Facts, FaultTolerance};
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
@@ -122,7 +123,7 @@ impl NodeRequest {
         facts.configs = settings
             .into_iter()
             .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))
-            .collect();
+            .collect_map();
         self.add_throttled_replicas(client, &mut facts).await;
         if let Some(watch) = self.throttles.as_ref().filter(|_| !self.is_quorum_lost) {
             facts.throttle_shortfall = Box::pin(watch.poll(client, &facts)).await;
@@ -153,7 +154,7 @@ impl NodeRequest {
             let client = client.clone();
             async move { (id, probe_broker(&client, &address, wait).await) }
         });
-        JoinSet::from_iter(probes).join_all().await.into_iter().collect()
+        JoinSet::from_iter(probes).join_all().await.into_iter().collect_map()
     }
 
     /// Adds the throttled replicas of the lagging topics, if any broker has a throttle.
@@ -211,7 +212,7 @@ pub async fn misrouted(client: &Client, brokers: &[NodeId]) -> BTreeMap<NodeId, 
             Some((id, checked.err()?.with_causes()))
         }
     });
-    JoinSet::from_iter(checks).join_all().await.into_iter().flatten().collect()
+    JoinSet::from_iter(checks).join_all().await.into_iter().flatten().collect_map()
 }
 
 fn disk(dir: LogDir) -> Disk {
@@ -412,7 +413,7 @@ pub async fn configs(
                     Some((entry.name, Setting { value: entry.value?, is_own: is_own(entry.source) }))
                 });
                 let (_, name) = target.resource();
-                known.insert(name, settings.collect());
+                known.insert(name, settings.collect_map());
             }
             Err(error) => errors.push((format!("configs of {target}"), error)),
         }
@@ -428,6 +429,6 @@ pub async fn config_values(
 ) -> BTreeMap<String, BTreeMap<String, String>> {
     let (known, _) = configs(client, &targets.collect::<Vec<_>>(), Some(keys)).await;
     let values =
-        |settings: Settings| settings.into_iter().map(|(key, setting)| (key, setting.value)).collect();
-    known.into_iter().map(|(name, settings)| (name, values(settings))).collect()
+        |settings: Settings| settings.into_iter().map(|(key, setting)| (key, setting.value)).collect_map();
+    known.into_iter().map(|(name, settings)| (name, values(settings))).collect_map()
 }

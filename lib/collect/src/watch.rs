@@ -6,6 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::time::{Instant, sleep};
@@ -149,14 +150,14 @@ impl<'a> GroupSurvey<'a> {
         let mut cases: BTreeMap<String, GroupEvidence> = first
             .into_iter()
             .map(|seen| (seen.group.id.clone(), GroupEvidence::of(seen.clone(), seen)))
-            .collect();
+            .collect_map();
 
         let mut done = Vec::new();
         for interval in 0..=INTERVALS_MAX {
             let (undecided, decided): (Vec<_>, Vec<_>) =
                 cases.into_iter().partition(|(_, case)| needs_more(case, interval));
             done.extend(decided.into_iter().map(|(_, case)| case));
-            cases = undecided.into_iter().collect();
+            cases = undecided.into_iter().collect_map();
             if cases.is_empty() {
                 break;
             }

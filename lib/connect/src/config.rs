@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use kr_client::options::secret::{HIDDEN, Secret, masked_setting, redact, secrets_of_setting};
+use kr_maps::CollectMap;
 use serde_json::Value;
 
 /// Length from which a secret is searched in other texts. Shorter ones occur in every word.
@@ -62,7 +63,7 @@ impl Config {
 
     /// Returns all keys with their masked values.
     pub fn masked(&self) -> BTreeMap<String, String> {
-        self.values.keys().filter_map(|key| Some((key.clone(), self.get(key)?))).collect()
+        self.values.keys().filter_map(|key| Some((key.clone(), self.get(key)?))).collect_map()
     }
 
     /// Returns the keys whose values are or contain secrets.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::undo::TargetState;
+use kr_maps::CollectMap;
 use kr_text::shorten::shorten;
 use serde::Deserialize;
 
@@ -143,7 +144,7 @@ impl Connector {
         Self {
             name,
             kind: kind.unwrap_or_else(|| "unknown".to_owned()),
-            config: Config::new(values.collect()),
+            config: Config::new(values.collect_map()),
             instance: connector,
             tasks,
         }

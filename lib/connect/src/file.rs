@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::undo::TargetState;
+use kr_maps::CollectMap;
 use serde_json::{Map, Value};
 
 use crate::config::Config;
@@ -33,7 +34,7 @@ pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> 
         if is_yaml(text) {
             return Err(YAML_REFUSAL.to_owned());
         }
-        let values = kr_text::properties::parse(text).into_iter().collect();
+        let values = kr_text::properties::parse(text).into_iter().collect_map();
         return Ok(vec![definition(values, name, TargetState::Running)?]);
     }
 

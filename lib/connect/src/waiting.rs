@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::undo::TargetState;
 use kr_http::Error;
+use kr_maps::CollectMap;
 use tokio::time::{Instant, sleep};
 
 use crate::connect::Connect;
@@ -75,9 +76,8 @@ impl Connect {
         let limit = self.time_limit();
         let watch = |goal: &TargetState| Watch { goal: *goal, latest: None, has_changed: false };
         let mut watches: BTreeMap<&str, Watch> =
-            goals.iter().map(|(name, goal)| (name.as_str(), watch(goal))).collect();
-        let mut results: BTreeMap<_, _> =
-            goals.keys().map(|name| (name.clone(), (Arrival::Late, None))).collect();
+            goals.iter().map(|(name, goal)| (name.as_str(), watch(goal))).collect_map();
+        let mut results = goals.keys().map(|name| (name.clone(), (Arrival::Late, None))).collect_map();
 
         while !watches.is_empty() {
             let summaries = self.poll_summaries(&watches).await?;

@@ -13,6 +13,7 @@ use kr_client::admin::{
 };
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, ConsumerOptions, ReadPlan, RecordRef};
+use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::group::record_times::record_times;
 use kr_ops::manifest::config_value::is_throttle;
@@ -161,7 +162,7 @@ impl Source {
             let entries = found.and_then(|at| described.swap_remove(at).1.ok());
             let values = |wanted: &dyn Fn(&str, ConfigSource) -> bool| {
                 let entries = entries.iter().flatten().filter(|entry| wanted(&entry.name, entry.source));
-                entries.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect()
+                entries.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect_map()
             };
             let own = values(&|name, source| {
                 source == ConfigSource::Topic && !is_throttle(name) && !self.selection.excludes_config(name)
@@ -189,7 +190,7 @@ impl Source {
         // A named group counts as a classic one, unless the listing below has its type.
         let mut types: BTreeMap<String, GroupType> = match choice {
             GroupChoice::Named(ids) if ids.is_empty() => return Ok(Vec::new()),
-            GroupChoice::Named(ids) => ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect(),
+            GroupChoice::Named(ids) => ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect_map(),
             GroupChoice::All => BTreeMap::new(),
         };
 

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 
 use crate::batch::Packer;
@@ -49,7 +50,7 @@ pub(crate) fn ranges_of(values: &UndeletedValues) -> Ranges {
     let range = |(partition, offsets): (&TopicPartition, &Vec<i64>)| {
         Some((partition.clone(), *offsets.first()?..*offsets.last()? + 1))
     };
-    values.iter().filter_map(range).collect()
+    values.iter().filter_map(range).collect_map()
 }
 
 /// Reads the undeleted values from a target, and returns the tombstones for them.

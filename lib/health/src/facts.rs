@@ -8,6 +8,7 @@ use kr_client::cluster_view::{Partition, Topic};
 use kr_client::versions::Feature;
 use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_kafka::throttle_keys::RATES;
+use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::data::Data;
@@ -151,7 +152,7 @@ impl Facts {
             unreachable: self.unreachable.clone(),
             features: BTreeMap::new(),
             nodes: self.nodes.clone(),
-            topic_configs: topics.iter().filter_map(configs).collect(),
+            topic_configs: topics.iter().filter_map(configs).collect_map(),
             quorum: self.quorum.clone(),
             silent_quorum: self.silent_quorum.clone(),
             under_way,

@@ -10,6 +10,7 @@ use kr_client::admin::{
 };
 use kr_client::{Attempt, Client, Error, ErrorCode, cluster_view};
 use kr_kafka::scram::ScramMechanism;
+use kr_maps::CollectMap;
 
 use crate::cluster::unconfirmed::outdated;
 use crate::manifest::plan::ClusterState;
@@ -140,7 +141,7 @@ async fn topics(
             |partition: &cluster_view::Partition| partition.replicas.iter().map(|node| node.0).collect();
         (topic.name.clone(), Topic::assigned(topic.partitions.iter().map(replicas).collect()))
     };
-    let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect();
+    let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect_map();
     let targets: Vec<ConfigTarget> =
         topics.keys().filter(|name| needs_configs(name)).cloned().map(ConfigTarget::Topic).collect();
     let mut described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
@@ -153,7 +154,7 @@ async fn topics(
     for (target, configs) in successes(described, failures) {
         let own = configs.into_iter().filter(|config| config.source == ConfigSource::Topic);
         if let Some(topic) = topics.get_mut(&target.resource().1) {
-            topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect());
+            topic.configs = Some(own.filter_map(|config| Some((config.name, config.value?))).collect_map());
         }
     }
     Ok(topics)
@@ -183,7 +184,7 @@ async fn users(client: &Client) -> Result<BTreeMap<String, User>, Error> {
         let credentials = credentials?.into_iter().filter_map(|credential| {
             Some((ScramMechanism::named(credential.mechanism.name())?, Some(credential.iterations)))
         });
-        users.insert(name, User { credentials: credentials.collect(), password: None });
+        users.insert(name, User { credentials: credentials.collect_map(), password: None });
     }
     Ok(users)
 }

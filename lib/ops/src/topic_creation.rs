@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{ConfigSource, ConfigTarget, NewTopic};
 use kr_client::{Client, Route};
+use kr_maps::CollectMap;
 use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 
@@ -46,7 +47,7 @@ pub async fn like(client: &Client, name: &str) -> Result<NewTopic, OpsError> {
         configs: own
             .filter(|config| !is_throttle(&config.name))
             .filter_map(|config| Some((config.name, config.value?)))
-            .collect(),
+            .collect_map(),
     })
 }
 

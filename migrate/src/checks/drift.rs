@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{Properties, keys};
+use kr_maps::CollectMap;
 
 use super::registered_settings::{acls_without_authorizer, differences_from_registration};
 use super::software::Software;
@@ -110,7 +111,8 @@ impl<'a> NodeConfigs<'a> {
         let in_zookeeper =
             model.map(|model| DynamicConfig::of(model, Some(id), &secrets)).unwrap_or_default();
         let reported = node.and_then(|node| node.running.as_ref());
-        let mut dynamic: Config = reported.into_iter().flat_map(|running| running.dynamic.clone()).collect();
+        let mut dynamic: Config =
+            reported.into_iter().flat_map(|running| running.dynamic.clone()).collect_map();
         dynamic.extend(in_zookeeper.entries().map(|(key, value)| (key.to_owned(), value.to_owned())));
 
         let mut running = reported.map(|running| with_current_keys(&running.file));

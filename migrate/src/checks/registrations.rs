@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::java;
 use kr_kafka::listener::split_name;
+use kr_maps::CollectMap;
 
 use super::{Check, Facts, Input, Rule, is_copied};
 use crate::model::{BrokerNode, Read};
@@ -68,7 +69,7 @@ fn addresses(brokers: &BTreeMap<String, Read<BrokerNode>>) -> BTreeMap<&str, &St
     let readable = brokers.iter().filter_map(|(name, node)| Some((name, node.as_ref().ok()?)));
     let endpoints =
         readable.flat_map(|(name, node)| node.endpoints.iter().map(move |endpoint| (endpoint, name)));
-    endpoints.filter_map(|(endpoint, name)| Some((address(endpoint)?, name))).collect()
+    endpoints.filter_map(|(endpoint, name)| Some((address(endpoint)?, name))).collect_map()
 }
 
 /// `HOST:PORT` of `NAME://HOST:PORT`.

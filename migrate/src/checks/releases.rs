@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
+use kr_maps::CollectMap;
 
 use super::software::FIRST_LINE;
 use super::{Check, Facts, Input, Rule, some};
@@ -65,7 +66,7 @@ pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     named(facts)
         .into_iter()
         .map(|(release, nodes)| (apache_release(release).unwrap_or(release), nodes))
-        .collect()
+        .collect_map()
 }
 
 /// Like [`exact`], with the numbers of the distribution.

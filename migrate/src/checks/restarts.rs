@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
+use kr_maps::CollectMap;
 
 use super::effective::configured_nodes;
 use super::{Check, Facts, Input, Rule};
@@ -65,5 +66,5 @@ fn defaults_of_brokers(facts: &Facts<'_>) -> BTreeMap<i32, usize> {
     };
 
     let ids: BTreeSet<i32> = model.replicas().map(|id| id.0).collect();
-    ids.into_iter().filter_map(|id| Some((id, default_of(id)?))).collect()
+    ids.into_iter().filter_map(|id| Some((id, default_of(id)?))).collect_map()
 }

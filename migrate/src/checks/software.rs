@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use kr_kafka::image_release::image_release;
 use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
+use kr_maps::CollectMap;
 
 use super::{Facts, releases};
 use crate::config::{PROTOCOL_VERSION, confluent};
@@ -66,7 +67,7 @@ impl Facts<'_> {
         brokers
             .filter_map(Properties::image)
             .filter_map(|image| Some((image, image_release(image)?)))
-            .collect()
+            .collect_map()
     }
 }
 

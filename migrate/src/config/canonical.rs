@@ -1,6 +1,6 @@
 //! Canonical values of settings: two spellings that Kafka treats alike have the same one.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use kr_kafka::configs::{Kind, list};
@@ -8,6 +8,7 @@ use kr_kafka::features::{version_level, version_name};
 use kr_kafka::jaas;
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys};
+use kr_maps::CollectMap;
 
 use super::effective::{main_synonym, value_of};
 
@@ -70,7 +71,7 @@ pub(crate) fn canonical_spelling(key: &str, value: &str) -> String {
             version_level(value).and_then(version_name).map(str::to_owned)
         }
         ("sasl.jaas.config", _) => jaas::parse(value).ok().map(|login| {
-            let options: BTreeMap<_, _> = login.options.into_iter().collect();
+            let options = login.options.into_iter().collect_map();
             jaas::write(&login.module, &Vec::from_iter(options))
         }),
         (INTER_BROKER_LISTENER | PROTOCOL_MAP | "ssl.keystore.type" | "ssl.truststore.type", _) => {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use kr_client::options::jaas;
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix, login_key};
+use kr_maps::CollectMap;
 
 use super::draft::Draft;
 use super::effective::is_listener_setting;
@@ -188,7 +189,7 @@ fn security_settings<'a>(broker: &'a Properties, prefix: &str) -> BTreeMap<&'a s
 
 /// Returns the written settings with a prefix, by the rest of their keys.
 fn with_prefix<'a>(node: &'a Properties, prefix: &str) -> BTreeMap<&'a str, &'a str> {
-    node.entries().filter_map(|(key, value)| Some((key.strip_prefix(prefix)?, value.trim()))).collect()
+    node.entries().filter_map(|(key, value)| Some((key.strip_prefix(prefix)?, value.trim()))).collect_map()
 }
 
 /// Returns true if a setting belongs to a store, and the node has that store under the prefix.

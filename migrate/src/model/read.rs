@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
+
 use crate::parallel;
 use crate::tree::{Node, Tree};
 
@@ -40,5 +42,5 @@ pub(super) fn children<T: Send + Sync>(
         (name.to_owned(), read)
     };
     let names = Vec::from_iter(tree.children(parent));
-    parallel::map(parallel::threads_for(tree), &names, |name| child(name)).collect()
+    parallel::map(parallel::threads_for(tree), &names, |name| child(name)).collect_map()
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
+
 use super::{Assessment, Facts, list};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::timeline::Phase;
@@ -72,7 +74,7 @@ fn of_nodes(before: Option<&Facts>, now: &Facts) -> Vec<MigrationEvent> {
             .map(|node| {
                 (node.name(), node.seen.as_ref().map_or_else(|_| "does not answer".to_owned(), describe_node))
             })
-            .collect()
+            .collect_map()
     };
     let old = before.map(described).unwrap_or_default();
     let new = described(now);

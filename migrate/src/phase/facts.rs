@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::java;
+use kr_maps::CollectMap;
 
 use crate::checks::Verdict;
 use crate::model::{Controller, MigrationNode, Model, Read};
@@ -72,7 +73,7 @@ impl ZooKeeper {
             controller: model.controller.clone(),
             controller_epoch: model.controller_epoch.clone().and_then(Result::ok),
             migration: model.migration.clone(),
-            brokers: model.brokers.keys().filter_map(broker).collect(),
+            brokers: model.brokers.keys().filter_map(broker).collect_map(),
             leftover_brokers: model.leftover_brokers.keys().cloned().collect(),
             assigned: tree.get("/brokers/topics").map(|_| model.brokers_with_replicas()),
             topics_without_id: nameless.map(|(name, _)| name.clone()).collect(),

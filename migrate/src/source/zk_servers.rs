@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use kr_client::connection::raw::dial;
 use kr_client::options::Tunnel;
+use kr_maps::CollectMap;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// Maximum length of a response in bytes. The response to `cons` has a line for each connection.
@@ -75,7 +76,7 @@ impl ZkServer {
             let host = client.trim_start().trim_start_matches('/').split('[').next()?.rsplit_once(':')?.0;
             Some((id, host.to_owned()))
         });
-        server.sessions = cons.contains("(queued=").then(|| sessions.collect());
+        server.sessions = cons.contains("(queued=").then(|| sessions.collect_map());
         server
     }
 

@@ -13,6 +13,7 @@ use kr_client::admin::{
 use kr_client::cluster_view::Topic;
 use kr_kafka::configs::{self, Update};
 use kr_kafka::scram::ScramMechanism;
+use kr_maps::CollectMap;
 use kr_metadata::image::{Image, ResourceType};
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::AccessControlEntryRecord;
@@ -218,7 +219,7 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         let key = (CREDENTIAL, user.clone(), ScramMechanism::from_wire(*mechanism).name().to_owned());
         (key, credential.iterations.to_string())
     });
-    reported_facts.chain(partitions).chain(credentials).collect()
+    reported_facts.chain(partitions).chain(credentials).collect_map()
 }
 
 /// Returns the configs whose values the brokers hide.

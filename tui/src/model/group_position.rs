@@ -1,9 +1,9 @@
 //! Positions of a group in its partitions, for the page with the records that it reads next.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_monitor::snapshot::GroupOffset;
 use kr_wire::ids::Offset;
 
@@ -18,9 +18,9 @@ impl Model {
         let offsets = track.latest.value.offsets.as_ref();
         let offsets = offsets.map_err(|gap| format!("the offsets of {group} are unknown: {gap}"))?;
         let reports = track.report().into_iter().flat_map(|report| &report.partitions);
-        let since: BTreeMap<_, _> = reports
+        let since = reports
             .filter_map(|report| Some((&report.topic_partition, report.unread_since?.at_ms)))
-            .collect();
+            .collect_map();
         // A partition whose lag is unknown may have unread records.
         let is_unread = |offset: &&GroupOffset| offset.committed.is_some() && offset.unread() != Some(0);
         let mut unread: Vec<&TopicPartition> =

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_monitor::event::Change;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::poller::displayed::DisplayedContent;
@@ -316,8 +317,7 @@ impl Model {
     /// Creates the model of a new session.
     pub fn new(settings: Settings, theme: Theme, mut cluster: ClusterState) -> Self {
         cluster.unrecorded.expectations = Arc::clone(&settings.expectations);
-        let lists: BTreeMap<_, _> =
-            Screen::ALL.into_iter().map(|screen| (screen, List::of(screen.table()))).collect();
+        let lists = Screen::ALL.into_iter().map(|screen| (screen, List::of(screen.table()))).collect_map();
         Self {
             settings,
             live: Arc::new(cluster),

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use kr_client::StartAt;
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_monitor::format;
 use kr_monitor::recording::input::{Key, KeyCode, Mouse};
 use kr_records::display::{Content, FoundRecord};
@@ -276,9 +277,9 @@ fn turn_page(model: &mut Model, is_older: bool) -> Vec<Cmd> {
 
     let covered = found.covered.iter();
     let start = if is_older {
-        SearchStart::Before(covered.map(|(id, offsets)| (*id, offsets.start)).collect())
+        SearchStart::Before(covered.map(|(id, offsets)| (*id, offsets.start)).collect_map())
     } else {
-        SearchStart::After(covered.map(|(id, offsets)| (*id, offsets.end)).collect())
+        SearchStart::After(covered.map(|(id, offsets)| (*id, offsets.end)).collect_map())
     };
     let request = SearchRequest { start, ..browser.request.clone() };
     let from = browser.from.clone();

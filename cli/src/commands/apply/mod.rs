@@ -8,6 +8,7 @@ mod plan_file;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use kr_maps::CollectMap;
 use kr_ops::acl::right::Right;
 use kr_ops::apply::batch::{Batch, batches, results};
 use kr_ops::apply::positions::located;
@@ -203,7 +204,7 @@ async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, 
     }
     let source = |user: &str| (user.to_owned(), PasswordSource::of(&loaded, user));
     Ok(Planned {
-        password_sources: users_of(&plan.changes).into_iter().map(source).collect(),
+        password_sources: users_of(&plan.changes).into_iter().map(source).collect_map(),
         kept_rights: intent::rights_to_read(wanted),
         changes: plan.changes,
         failures,
@@ -226,7 +227,7 @@ async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, C
     }
     let source = |user: &str| (user.to_owned(), saved.passwords.get(user).cloned().unwrap_or_default());
     Ok(Planned {
-        password_sources: users_of(&changes).into_iter().map(source).collect(),
+        password_sources: users_of(&changes).into_iter().map(source).collect_map(),
         changes,
         failures,
         throttle: saved.throttle,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigOp, ConfigTarget};
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_value};
@@ -256,7 +257,7 @@ async fn diff(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliError> 
         match configs {
             Ok(configs) => {
                 let pairs = configs.into_iter().filter(|config| !config.is_sensitive);
-                let pairs: BTreeMap<String, Option<String>> = pairs.map(|c| (c.name, c.value)).collect();
+                let pairs: BTreeMap<String, Option<String>> = pairs.map(|c| (c.name, c.value)).collect_map();
                 values.insert(id.0, pairs);
             }
             Err(error) => report.failures.push(Failure::of(format!("broker/{id}"), &error)),
@@ -275,7 +276,7 @@ fn differences(brokers: &BTreeMap<i32, BTreeMap<String, Option<String>>>) -> Vec
     let keys: BTreeSet<&String> = brokers.values().flat_map(BTreeMap::keys).collect();
     let difference = |key: &String| {
         let values: BTreeMap<i32, Option<String>> =
-            brokers.iter().map(|(id, configs)| (*id, configs.get(key).cloned().flatten())).collect();
+            brokers.iter().map(|(id, configs)| (*id, configs.get(key).cloned().flatten())).collect_map();
         let kinds: BTreeSet<&Option<String>> = values.values().collect();
         (kinds.len() > 1).then(|| Difference { key: key.clone(), values })
     };

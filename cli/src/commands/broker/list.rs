@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kr_client::Route;
 use kr_client::admin::ClusterNode;
+use kr_maps::CollectMap;
 use kr_ops::cluster::load::{Load, loads};
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
@@ -123,7 +124,7 @@ async fn releases(client: &Client) -> BTreeMap<NodeId, String> {
             Some((id, versions.profile().release?.to_string()))
         }
     });
-    JoinSet::from_iter(asked).join_all().await.into_iter().flatten().collect()
+    JoinSet::from_iter(asked).join_all().await.into_iter().flatten().collect_map()
 }
 
 async fn rows(client: &Client) -> Result<Vec<BrokerRow>, CliError> {

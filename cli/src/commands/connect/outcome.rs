@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_connect::{Arrival, Connect, Difference, Summary, TargetState};
+use kr_maps::CollectMap;
 use kr_ops::connectors::{ConnectorAction, ConnectorSteps};
 use kr_text::shell::operand;
 
@@ -147,8 +148,11 @@ impl Plan {
         args: &WaitingChangeArgs,
         context: &mut Context,
     ) -> Result<Exit, CliError> {
-        let mut goals: BTreeMap<String, TargetState> =
-            self.actions.iter().filter_map(|(name, action)| Some((name.clone(), action.goal()?))).collect();
+        let mut goals: BTreeMap<String, TargetState> = self
+            .actions
+            .iter()
+            .filter_map(|(name, action)| Some((name.clone(), action.goal()?)))
+            .collect_map();
         let mut report = self.send(connect, &args.change, context).await?;
         // A connector whose change failed has no row, and is not waited for.
         goals.retain(|name, _| report.items.iter().any(|row| row.connector == *name));

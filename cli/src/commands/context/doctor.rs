@@ -12,6 +12,7 @@ use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
 use kr_client::options::service::Service;
 use kr_connect::ServerProbe;
+use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
@@ -362,7 +363,7 @@ async fn probe_all(addresses: Vec<(Address, Option<i32>)>, options: &Options) ->
 /// Returns the brokers that the cluster advertises.
 fn advertised_brokers(probes: &[BrokerProbe]) -> BTreeMap<i32, Address> {
     let clusters = probes.iter().filter_map(|(_, _, probe)| probe.cluster.as_ref());
-    clusters.flat_map(ClusterView::brokers).map(|broker| (broker.id.0, broker.address.clone())).collect()
+    clusters.flat_map(ClusterView::brokers).map(|broker| (broker.id.0, broker.address.clone())).collect_map()
 }
 
 /// Converts a probe to a row, with findings for a failed step and for certificates that expire soon. `named_by` is the

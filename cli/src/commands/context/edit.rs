@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
+use kr_maps::CollectMap;
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::by_hand;
@@ -197,7 +198,7 @@ fn unset(table: &mut dyn TableLike, key: &str) -> bool {
 
 /// Formats all keys of a table, to detect changes.
 fn flat(table: &dyn TableLike) -> std::collections::BTreeMap<String, String> {
-    table.iter().map(|(key, item)| (key.to_owned(), item.to_string())).collect()
+    table.iter().map(|(key, item)| (key.to_owned(), item.to_string())).collect_map()
 }
 
 /// Context settings from the global options.

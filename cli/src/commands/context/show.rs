@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_text::duration::show_duration;
 
 use crate::commands::prelude::*;
@@ -52,7 +53,7 @@ impl ContextDescription {
             name: name.to_owned(),
             current,
             bootstrap_servers: entry.shown_servers(),
-            properties: entry.properties.iter().map(shown).collect(),
+            properties: entry.properties.iter().map(shown).collect_map(),
             read_only: entry.safety.read_only,
             protected: entry.safety.protected.clone(),
             confirm: if entry.safety.type_name { "type-name" } else { "ask" }.to_owned(),
@@ -70,7 +71,7 @@ impl ContextDescription {
                 .max_lag
                 .iter()
                 .map(|(pattern, allowed)| (pattern.clone(), show_duration(*allowed)))
-                .collect(),
+                .collect_map(),
         }
     }
 }

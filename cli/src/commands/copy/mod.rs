@@ -11,6 +11,7 @@ use kr_client::safety::Operation;
 use kr_copy::backup::ArchiveCopy;
 use kr_copy::target::{ClusterCopy, NOT_CONFIRMED, TOPIC_PLACEHOLDER, TargetOptions};
 use kr_copy::{Source, TopicCopy};
+use kr_maps::CollectMap;
 use kr_ops::observer::Observer;
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::rate::{Rate, parse_rate};
@@ -260,7 +261,7 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
     let options = TargetOptions {
         name,
         replication_factor: args.replication_factor,
-        configs: args.configs.iter().cloned().collect(),
+        configs: args.configs.iter().cloned().collect_map(),
         appends: args.append,
         rewrites_keys: args.rewrite_keys,
         only_compares: args.verify && args.change.dry_run,

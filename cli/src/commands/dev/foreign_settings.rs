@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use kr_interchange::{ForeignSettings, InterchangeError};
+use kr_maps::CollectMap;
 use kr_text::env_file::Variables;
 
 use super::set_option::Property;
@@ -45,7 +46,7 @@ impl ForeignSettingsArgs {
 
 /// Returns the environment variables of the command.
 pub(super) fn variables(context: &Context) -> Variables {
-    context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map()
 }
 
 /// Converts an error in the settings of a broker.

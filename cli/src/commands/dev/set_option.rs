@@ -5,6 +5,7 @@ use std::path::Path;
 use std::str::FromStr;
 
 use kr_client::options::secret::is_secret_name;
+use kr_maps::CollectMap;
 use kr_ops::manifest::config_value::in_kafkas_unit;
 
 use crate::config::paths::PathBase;
@@ -45,7 +46,7 @@ impl FromStr for Property {
 /// Returns the properties of one node, or those of all nodes. The last value of a key applies.
 pub(super) fn of_node(properties: &[Property], node: Option<i32>) -> BTreeMap<String, String> {
     let own = properties.iter().filter(|set| set.node == node);
-    own.map(|set| (set.key.clone(), set.value.clone())).collect()
+    own.map(|set| (set.key.clone(), set.value.clone())).collect_map()
 }
 
 /// Replaces references to secrets, such as `env:NAME`. Makes the paths of stores absolute, because a later start may

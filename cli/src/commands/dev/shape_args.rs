@@ -1,6 +1,6 @@
 //! Options that `kr dev up` and `kr dev run` share: the nodes, addresses and settings of a cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use kr_devcluster::{
@@ -8,6 +8,7 @@ use kr_devcluster::{
     too_few_brokers, without_effect,
 };
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, split_name_and_level};
+use kr_maps::CollectMap;
 
 use super::foreign_settings::ForeignSettingsArgs;
 use super::registry_args::RegistryArgs;
@@ -182,7 +183,7 @@ impl ShapeArgs {
             }),
             node_ids: sorted_ids(self.node_ids.as_ref()),
             controller_ids: sorted_ids(self.controller_ids.as_ref()),
-            feature_levels: self.feature_levels().into_iter().collect(),
+            feature_levels: self.feature_levels().into_iter().collect_map(),
             copy_of: self.cluster_id.clone(),
             log_dirs: self.log_dirs,
             racks: self.racks.clone(),
@@ -193,7 +194,7 @@ impl ShapeArgs {
                 ProfileArg::Real => Profile::Real,
             }),
             properties: set_option::of_node(&self.set, None),
-            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect(),
+            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect_map(),
             topics: self.topics.clone(),
             registry: self.registry.choice(),
             ..Spec::default()
@@ -215,8 +216,7 @@ impl ShapeArgs {
 
 /// Names the properties that the nodes accept but ignore.
 pub(super) fn note_unused_properties(properties: &[Property], context: &mut Context) {
-    let properties: BTreeMap<_, _> =
-        properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect();
+    let properties = properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect_map();
     match without_effect(&properties).collect::<Vec<_>>().as_slice() {
         [] => {}
         [name] => context.note(&format!("property {name} has no effect here")),

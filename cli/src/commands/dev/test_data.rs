@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
 use kr_devcluster::{ClusterDir, State};
+use kr_maps::CollectMap;
 use kr_ops::apply::positions::{at, file_error};
 use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
@@ -75,7 +76,7 @@ async fn offset_ranges(
         found.map(|found| Ok(found?.offset.unwrap_or(Offset(0)))).collect()
     };
     let ranges = find(OffsetSpec::Earliest).await?.into_iter().zip(find(OffsetSpec::Latest).await?);
-    Ok(partitions.iter().cloned().zip(ranges).collect())
+    Ok(partitions.iter().cloned().zip(ranges).collect_map())
 }
 
 /// Returns the offsets of an entry. An offset beyond the records is an error, because consumers would silently reset it.

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use kr_client::Route;
 use kr_client::admin::UpgradeType;
 use kr_kafka::features::{KRAFT_VERSION, default_levels, dependencies};
+use kr_maps::CollectMap;
 use kr_ops::change::FeatureLevel;
 use kr_ops::review::features::keep_min_isr;
 
@@ -135,7 +136,7 @@ async fn run(
 async fn levels(client: &Client) -> Result<BTreeMap<String, i16>, CliError> {
     let versions = client.node_versions(Route::Any).await?;
     let level = |feature: kr_client::versions::Feature| (feature.name, feature.finalized.unwrap_or(0));
-    Ok(versions.features.into_iter().map(level).collect())
+    Ok(versions.features.into_iter().map(level).collect_map())
 }
 
 /// Returns the levels of a release for the features of the cluster that must be raised or lowered.

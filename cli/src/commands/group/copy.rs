@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::admin::CommittedOffset;
+use kr_maps::CollectMap;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::{self, RequestedPositions};
 use kr_ops::group::reset::plan::RequestedPosition;
@@ -68,8 +69,10 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     for (group, standing) in found {
         let Some(offsets) = offsets.remove(&group) else { continue };
         let position = |committed: &CommittedOffset| RequestedPosition::Exactly(committed.offset.0);
-        let positions: BTreeMap<_, _> =
-            copied.iter().map(|(partition, committed)| (partition.clone(), position(committed))).collect();
+        let positions = copied
+            .iter()
+            .map(|(partition, committed)| (partition.clone(), position(committed)))
+            .collect_map();
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
 

@@ -11,6 +11,7 @@ use kr_client::{Client, Error, ErrorClass};
 use kr_collect::GroupSurvey;
 use kr_connect::Connect;
 use kr_health::{Cause, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
+use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
 use kr_ops::report::{Failure, Report};
@@ -182,7 +183,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     // The groups are reported in the order of `names`.
     let mut cases: BTreeMap<String, GroupEvidence> =
-        cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect();
+        cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect_map();
     for case in names.iter().filter_map(|name| cases.remove(name)) {
         report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }, &causes, context));
     }

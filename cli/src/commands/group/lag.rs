@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use kr_client::admin::{
     Bounds, ConsumedPartitions, Listing, OffsetSpec, Position, Positions, Subscription, TopicPartition,
 };
+use kr_maps::CollectMap;
 use kr_ops::group::record_times::record_times;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -235,7 +236,7 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
     let only = (!topics.is_empty()).then_some(topics.as_slice());
     let consumed = successes(client.consumed_partitions(&groups, only).await?, &mut report.failures);
     let is_wanted = |(_, found): &(_, ConsumedPartitions)| !found.is_empty() || !args.pick.names.is_empty();
-    let consumed: BTreeMap<_, _> = consumed.into_iter().filter(is_wanted).collect();
+    let consumed = consumed.into_iter().filter(is_wanted).collect_map();
     let shows_time = args.time || context.view.asks_for(TIME_NAMES);
     let groups = client.positions(consumed, if shows_time { Bounds::All } else { Bounds::OfLag }).await;
     let times = if shows_time { Times::look_up(&client, &groups).await } else { Times::default() };
@@ -364,7 +365,7 @@ async fn describe_subscriptions(
     failures: &mut Vec<Failure>,
 ) -> BTreeMap<String, Subscription> {
     let described = successes(client.describe_groups(names).await, failures);
-    described.into_iter().map(|(name, group)| (name, Subscription::from(&group))).collect()
+    described.into_iter().map(|(name, group)| (name, Subscription::from(&group))).collect_map()
 }
 
 /// Timestamps of records.

@@ -3,10 +3,9 @@
 //! Brokers before 2.6 do not include the states in the list. A filter by state then requires a description of each
 //! group. Topics and lag are requested only if a filter needs them.
 
-use std::collections::BTreeMap;
-
 use kr_client::admin::Bounds;
 use kr_client::admin::GroupListing;
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::select::Pattern;
@@ -220,7 +219,7 @@ async fn learn_lag(
     let subscriptions = client.subscriptions(&listed).await;
     let consumed =
         client.consumed_partitions(&subscriptions, topic.as_ref().map(std::slice::from_ref)).await?;
-    let consumed: BTreeMap<_, _> = successes(consumed, failures).into_iter().collect();
+    let consumed = successes(consumed, failures).into_iter().collect_map();
     let positions = client.positions(consumed, Bounds::OfLag).await;
     rows.retain_mut(|row| {
         let Some(positions) = positions.get(&row.group) else { return topic.is_none() };

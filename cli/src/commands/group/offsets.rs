@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{GroupDescription, GroupType, Offsets, Subscription, TopicPartition};
 use kr_client::{Error, ErrorCode};
+use kr_maps::CollectMap;
 use kr_ops::change::{GroupOffsets, OffsetEdit};
 use kr_ops::group::changeable::ChangeableGroup;
 use kr_ops::group::reset::changes;
@@ -107,7 +108,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         }
     };
     let selected: Offsets =
-        offsets.into_iter().filter(|(topic_partition, _)| is_selected(topic_partition)).collect();
+        offsets.into_iter().filter(|(topic_partition, _)| is_selected(topic_partition)).collect_map();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let mut report = Report { applied: None, failures, items };
 

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Bounds, ConsumedPartitions, GroupType, TopicPartition};
 use kr_client::{ConsumedRecord, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
+use kr_maps::CollectMap;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
 use kr_records::output::Undecoded;
@@ -180,7 +181,7 @@ async fn ranges_around(
     context: &mut Context,
 ) -> Vec<OffsetRange> {
     let partitions: ConsumedPartitions =
-        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
+        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect_map();
     // Only the start and end offsets of the logs are needed from this.
     let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
 

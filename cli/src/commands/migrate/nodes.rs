@@ -7,6 +7,7 @@ use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, C
 use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, ErrorClass, Route};
 use kr_kafka::properties::Properties;
+use kr_maps::CollectMap;
 use kr_migrate::config::PROTOCOL_VERSION;
 use kr_migrate::phase::Node;
 use kr_migrate::source::kafka::{HIDDEN, KafkaLogDir, KafkaNode, Mode, RunningConfig};
@@ -54,8 +55,10 @@ fn node(id: Option<NodeId>, address: &Address, versions: &NodeVersions) -> Kafka
     KafkaNode {
         address: address.to_string(),
         id,
-        apis: versions.ranges().map(|(key, _, highest)| (key, highest)).collect(),
-        features: features.filter_map(|feature| Some((feature.name.clone(), feature.finalized?))).collect(),
+        apis: versions.ranges().map(|(key, _, highest)| (key, highest)).collect_map(),
+        features: features
+            .filter_map(|feature| Some((feature.name.clone(), feature.finalized?)))
+            .collect_map(),
         is_migration_ready: versions.is_migration_ready,
         ..KafkaNode::default()
     }
@@ -82,7 +85,7 @@ pub(super) async fn add_settings(
         // A KRaft broker reports a protocol version that it does not use.
         if node.mode() == Mode::ZooKeeper {
             node.settings =
-                Some(entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect());
+                Some(entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect_map());
         }
     }
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use kr_client::options::Secret;
 use kr_kafka::properties::Properties;
+use kr_maps::CollectMap;
 use kr_migrate::config::JaasFiles;
 use kr_text::env_file::Variables;
 use kr_text::file::ReadError;
@@ -74,7 +75,7 @@ pub(super) fn split_node_id(value: &str) -> (Option<i32>, &str) {
 pub(super) fn read_nodes(names: &[String], context: &Context) -> Result<Vec<Properties>, CliError> {
     let paths = expand(names).map_err(|error| error.hint("specify the server.properties of every broker"))?;
     let shell = context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let shell: Variables = shell.collect();
+    let shell: Variables = shell.collect_map();
     let mut nodes: Vec<Properties> = Vec::new();
     for path in paths {
         let found = if path.is_dir() {

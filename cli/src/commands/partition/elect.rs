@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Election, TopicPartition};
+use kr_maps::CollectMap;
 use kr_ops::partition::election::{ExpectedResult, election_failure, leaders, predict_result};
 use kr_ops::reassign::order::most_complete_first;
 use kr_ops::send::Target;
@@ -118,7 +119,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         Vec::new()
     };
     let predicted_leaders: BTreeMap<String, _> =
-        moves.iter().map(|reorder| (reorder.partition.to_string(), Some(reorder.to[0].0))).collect();
+        moves.iter().map(|reorder| (reorder.partition.to_string(), Some(reorder.to[0].0))).collect_map();
 
     let mut changes = Vec::new();
     if !moves.is_empty() {

@@ -1,12 +1,11 @@
 //! `kr quota set` and `kr quota unset`: change quotas, and show the old and new values.
 
-use std::collections::BTreeMap;
-
 use kr_client::admin::{
     CLIENT_KEYS, ConfigDetail, ConfigTarget, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues,
 };
 use kr_client::undo::QuotaBefore;
 use kr_kafka::quota::ENFORCE_QUOTAS;
+use kr_maps::CollectMap;
 use kr_ops::send::Target;
 use kr_text::size::parse_bytes;
 
@@ -99,7 +98,7 @@ published!(QuotaChangeRow, "quota set", "quota unset");
 pub async fn set(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entity = args.entity.entity()?;
     refuse_conflicts(&args.values)?;
-    let edits: QuotaEdits = args.values.iter().map(|(key, value)| (key.clone(), Some(*value))).collect();
+    let edits: QuotaEdits = args.values.iter().map(|(key, value)| (key.clone(), Some(*value))).collect_map();
     let misplaced = edits.keys().find(|key| {
         let is_ip = entity.0.contains_key("ip");
         if is_ip { CLIENT_KEYS.contains(&key.as_str()) } else { *key == IP_KEY }
@@ -142,8 +141,7 @@ pub async fn unset(args: &UnsetArgs, context: &mut Context) -> Result<Exit, CliE
     let known = context.client_to_change().await?.list_quotas().await?.remove(&entity).unwrap_or_default();
     let keys: Vec<String> = if args.all { known.keys().cloned().collect() } else { args.keys.clone() };
     // Quotas that are not set need no removal.
-    let edits: BTreeMap<_, _> =
-        keys.into_iter().filter(|key| known.contains_key(key)).map(|key| (key, None)).collect();
+    let edits = keys.into_iter().filter(|key| known.contains_key(key)).map(|key| (key, None)).collect_map();
     apply(context, &entity, &known, &edits, args.change).await
 }
 

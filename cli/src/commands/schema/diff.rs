@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use kr_maps::CollectMap;
 use kr_records::schemas::SchemaName;
 use kr_registry::{Deleted, Version};
 use kr_schema::{Import, Schema};
@@ -129,5 +130,5 @@ fn texts((schema, imports): (std::sync::Arc<Schema>, Vec<Import>)) -> BTreeMap<O
         (Some(name.clone()), parsed.map_or_else(|_| text.clone(), |parsed| parsed.normalized_text()))
     };
     let all = imports.iter().map(of_import).chain([(None, schema.normalized_text())]);
-    all.map(|(name, text)| (name, laid_out(format, &text) + "\n")).collect()
+    all.map(|(name, text)| (name, laid_out(format, &text) + "\n")).collect_map()
 }

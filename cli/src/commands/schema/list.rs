@@ -1,7 +1,6 @@
 //! `kr schema list`: lists subjects with their latest versions, or all versions.
 
-use std::collections::BTreeMap;
-
+use kr_maps::CollectMap;
 use kr_ops::topic::pattern::NamePattern;
 use kr_registry::{Deleted, Error, Listing, Registry, SubjectVersion, Version};
 use tokio::task::JoinSet;
@@ -123,8 +122,7 @@ async fn add_latest_in_bulk(
     rows: &mut Vec<SchemaRow>,
 ) -> Vec<String> {
     let listed = registry.latest_versions().await.unwrap_or_default();
-    let mut latest: BTreeMap<_, _> =
-        listed.into_iter().map(|version| (version.subject.clone(), version)).collect();
+    let mut latest = listed.into_iter().map(|version| (version.subject.clone(), version)).collect_map();
 
     let mut missing = Vec::new();
     for subject in subjects {

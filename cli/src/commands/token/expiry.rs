@@ -10,6 +10,7 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use kr_client::admin::{DelegationToken, Listing};
 use kr_client::{Error, ErrorCode};
+use kr_maps::CollectMap;
 use kr_ops::change::Token;
 use kr_ops::observer::warn_each;
 use kr_ops::topic::measure::broker_number;
@@ -220,7 +221,8 @@ async fn find_tokens(
     }
 
     let known = context.client().await?.list_tokens(None).await?;
-    let known: BTreeMap<&String, &DelegationToken> = known.iter().map(|token| (&token.id, token)).collect();
+    let known: BTreeMap<&String, &DelegationToken> =
+        known.iter().map(|token| (&token.id, token)).collect_map();
     let mut found = Vec::new();
     for id in &tokens.ids {
         match known.get(id) {

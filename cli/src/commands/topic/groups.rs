@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Bounds, GroupListing, Position, Positions, TopicPartition};
+use kr_maps::CollectMap;
 use kr_ops::topic::readers::readers;
 use kr_wire::ids::PartitionId;
 
@@ -116,8 +117,7 @@ pub async fn rows(
     let (readers, failed) = readers(client, topics).await?;
     failures.extend(failed.iter().map(|(target, error)| Failure::of(target.as_str(), error)));
     let groups: Vec<GroupListing> = readers.iter().map(|reader| reader.group.clone()).collect();
-    let consumed: BTreeMap<_, _> =
-        readers.into_iter().map(|reader| (reader.group.id, reader.consumed)).collect();
+    let consumed = readers.into_iter().map(|reader| (reader.group.id, reader.consumed)).collect_map();
     let positions = client.positions(consumed, Bounds::OfLag).await;
     let mut by_topic: BTreeMap<&str, Vec<TopicGroupRow>> = BTreeMap::new();
     for group in &groups {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
+use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::topic::activity::{Activities, LastWrite, activities};
 use kr_ops::topic::health::{HealthFacts, PartitionHealth};
@@ -344,7 +345,7 @@ async fn overrides(
     for (target, configs) in client.describe_all_configs(&targets, ConfigDetail::default()).await? {
         let ConfigTarget::Topic(name) = target else { continue };
         let own = configs?.into_iter().filter(|config| config.source == ConfigSource::Topic);
-        all.insert(name, own.map(|config| (config.name, config.value)).collect());
+        all.insert(name, own.map(|config| (config.name, config.value)).collect_map());
     }
     Ok(all)
 }

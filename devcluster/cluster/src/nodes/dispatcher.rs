@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use kr_maps::CollectMap;
 use kr_node::Level;
 use kr_server::{Exit, LogSink};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
@@ -116,7 +117,7 @@ impl Dispatcher {
         notices: broadcast::Sender<Notice>,
         unbalanced_restart: watch::Sender<Option<Instant>>,
     ) -> Self {
-        let hosts: BTreeMap<_, _> = hosts.into_iter().map(|host| (host.node.id, host)).collect();
+        let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect_map();
         let log = logs::sink(&site.cluster_dir.logs(), logs::SUPERVISOR);
         Self {
             site,

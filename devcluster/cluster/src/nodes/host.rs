@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
+use kr_maps::CollectMap;
 use kr_node::{
     Event, FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter,
 };
@@ -55,7 +56,7 @@ impl Site {
     /// finds its directory empty later gets a new directory id, and is an observer.
     pub(crate) fn format_with_voters(&self) -> Result<(), UpError> {
         let initial_voters: BTreeMap<NodeId, DirectoryId> =
-            self.state.controllers().map(|node| (NodeId(node.id), DirectoryId(random_id()))).collect();
+            self.state.controllers().map(|node| (NodeId(node.id), DirectoryId(random_id()))).collect_map();
         self.state.nodes.iter().try_for_each(|node| {
             let directory = initial_voters.get(&NodeId(node.id)).copied().unwrap_or(DirectoryId(random_id()));
             let quorum = QuorumMode::Dynamic { initial_voters: initial_voters.clone() };

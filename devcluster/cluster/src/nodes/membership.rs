@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_node::Roles;
 use kr_text::count::counted;
 use schemars::JsonSchema;
@@ -146,7 +147,7 @@ pub(crate) fn plan_addition(new: &NewNode, state: &State, voters: &Voters) -> Re
         MAX_NODES,
     )?;
 
-    let by_id: BTreeMap<_, _> = state.nodes.iter().map(|node| (node.id, node.roles)).collect();
+    let by_id = state.nodes.iter().map(|node| (node.id, node.roles)).collect_map();
     let id = new.id.unwrap_or_else(|| next_id(&by_id, roles));
     if state.node(id).is_some() {
         return Err(NodeChangeError::failed(

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use kr_maps::CollectMap;
 use kr_node::Listener;
 
 use crate::cluster_dir::ClusterDir;
@@ -27,7 +28,7 @@ pub(crate) fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, 
     });
     states
         .flat_map(|state| state.ports().map(|port| (port, state.name.clone())).collect::<Vec<_>>())
-        .collect()
+        .collect_map()
 }
 
 /// Reserves the ports of all nodes. Waits for a port that another `kr` uses, because that process may be about to end

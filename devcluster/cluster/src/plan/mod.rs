@@ -11,6 +11,7 @@ pub(crate) mod running;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION};
+use kr_maps::CollectMap;
 use kr_node::{Listeners, Profile, Roles, Seed};
 
 use crate::plan::error::PlanError;
@@ -370,8 +371,7 @@ fn nodes_with_added_brokers(observed: &State, brokers: u32, racks: &[String]) ->
 
     let last_port = observed.brokers().map(|node| node.broker_port).max().unwrap_or(BROKER_PORT);
     for index in observed.brokers().count()..brokers as usize {
-        let roles: BTreeMap<_, _> =
-            nodes.iter().map(|planned| (planned.node.id, planned.node.roles)).collect();
+        let roles = nodes.iter().map(|planned| (planned.node.id, planned.node.roles)).collect_map();
         let mut added = NodePlan::new(next_id(&roles, Roles::Broker), Roles::Broker);
         added.node.rack = rack(racks, index);
         added.broker_port = Some(last_port.checked_add(1).map_or(PortRule::Any, PortRule::From));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_node::Roles;
 
 use crate::plan::error::PlanError;
@@ -23,7 +24,7 @@ pub(crate) fn roles(spec: &Spec) -> Result<BTreeMap<i32, Roles>, PlanError> {
         true => (1..).filter(is_free).take(broker_count as usize).collect(),
         false => spec.node_ids.clone(),
     };
-    let mut nodes: BTreeMap<i32, Roles> = brokers.iter().map(|id| (*id, Roles::Broker)).collect();
+    let mut nodes: BTreeMap<i32, Roles> = brokers.iter().map(|id| (*id, Roles::Broker)).collect_map();
 
     // An even number of controllers tolerates no more failures than the odd number below it.
     let by_default = if broker_count < DEFAULT_CONTROLLERS { 1 } else { DEFAULT_CONTROLLERS };

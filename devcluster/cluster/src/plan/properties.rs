@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_node::Listeners;
 
 use crate::plan::error::PlanError;
@@ -104,7 +105,7 @@ pub fn replication_defaults_for(brokers: usize) -> BTreeMap<String, String> {
         ("share.coordinator.state.topic.replication.factor", replicas),
         ("share.coordinator.state.topic.min.isr", in_sync),
     ];
-    defaults.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
+    defaults.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect_map()
 }
 
 /// Returns a warning if a replication factor in these properties exceeds the number of brokers.
@@ -125,7 +126,7 @@ pub(crate) fn import_defaults(state: &State) -> BTreeMap<String, String> {
     if !state.is_imported {
         return BTreeMap::new();
     }
-    PAUSED_RETENTION.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    PAUSED_RETENTION.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map()
 }
 
 /// Pauses retention, even if the user has set its intervals before.

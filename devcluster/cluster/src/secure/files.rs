@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 
 use kr_client::file_lock::UpdateLock;
 use kr_client::private_file::write_private_unsynced;
+use kr_maps::CollectMap;
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
@@ -86,7 +87,10 @@ impl SecurityDir {
         };
         let directories = entries.flatten().filter(|entry| entry.path().is_dir());
         let names = directories.filter_map(|entry| entry.file_name().into_string().ok());
-        Ok(names.filter(|name| is_valid_name(name)).map(|name| (name.clone(), self.user(&name))).collect())
+        Ok(names
+            .filter(|name| is_valid_name(name))
+            .map(|name| (name.clone(), self.user(&name)))
+            .collect_map())
     }
 }
 

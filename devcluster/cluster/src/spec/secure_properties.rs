@@ -6,6 +6,7 @@ use std::path::Path;
 
 use kr_client::options::jaas;
 use kr_kafka::listener::split_name;
+use kr_maps::CollectMap;
 
 use crate::spec::secure_mode::{ADMIN, SecureMode};
 
@@ -97,7 +98,7 @@ fn common(mode: SecureMode, dir: &Path) -> Properties {
         (MAPPING_RULES, format!("RULE:^(CN=[^,]+),OU={STRIMZI_UNIT}$/$1/,RULE:^CN=([^,]+).*$/$1/,DEFAULT")),
         (AUTHORIZER, "org.apache.kafka.metadata.authorizer.StandardAuthorizer".to_owned()),
     ];
-    properties.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    properties.into_iter().map(|(name, value)| (name.to_owned(), value)).collect_map()
 }
 
 #[cfg(test)]

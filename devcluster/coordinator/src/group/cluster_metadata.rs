@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::TopicId;
 
 use crate::group::config::GroupSettings;
@@ -41,10 +42,8 @@ impl ClusterMetadata {
         topics: impl IntoIterator<Item = TopicMetadata>,
         settings: GroupSettings,
     ) -> Self {
-        let by_name: BTreeMap<_, _> =
-            topics.into_iter().map(|topic| (Arc::clone(&topic.name), topic)).collect();
-        let names: BTreeMap<_, _> =
-            by_name.values().map(|topic| (topic.id, Arc::clone(&topic.name))).collect();
+        let by_name = topics.into_iter().map(|topic| (Arc::clone(&topic.name), topic)).collect_map();
+        let names = by_name.values().map(|topic| (topic.id, Arc::clone(&topic.name))).collect_map();
         Self { version, by_name, names, settings }
     }
 

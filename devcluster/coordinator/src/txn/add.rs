@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
@@ -52,5 +53,5 @@ pub(crate) fn verify(
         true => ErrorCode::NONE,
         false => ErrorCode::TRANSACTION_ABORTABLE,
     };
-    Ok(request.partitions.iter().map(|partition| (partition.clone(), code(partition))).collect())
+    Ok(request.partitions.iter().map(|partition| (partition.clone(), code(partition))).collect_map())
 }

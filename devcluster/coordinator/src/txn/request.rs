@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::describe_transactions_response::TransactionState;
 use kr_wire::messages::list_transactions_response::TransactionState as ListedTransaction;
@@ -101,7 +102,7 @@ impl TxnRequest {
             Self::Init(_) => TxnResponse::Init(Err(error)),
             Self::Add(_) => TxnResponse::Add(Err(error)),
             Self::Verify(request) => {
-                TxnResponse::Verify(request.partitions.iter().map(|at| (at.clone(), error)).collect())
+                TxnResponse::Verify(request.partitions.iter().map(|at| (at.clone(), error)).collect_map())
             }
             Self::End(_) => TxnResponse::End(Err(error)),
             Self::Describe(id) => TxnResponse::Describe(

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use kr_kafka::acl::Acl;
 use kr_kafka::quota::QuotaEntity;
 use kr_kafka::scram::ScramMechanism;
+use kr_maps::CollectMap;
 use kr_metadata::{Image, ResourceType};
 use kr_ops::manifest::config_value::is_throttle;
 use kr_ops::manifest::{Manifest, Scope, Topic, User, is_reserved_topic};
@@ -26,7 +27,7 @@ pub(super) fn manifest(image: &Image) -> Manifest {
     let quotas = image
         .quotas()
         .iter()
-        .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect()), values.clone()));
+        .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect_map()), values.clone()));
     let mut users: BTreeMap<String, User> = BTreeMap::new();
     for credential in image.scram().values() {
         let user = users.entry(credential.name.clone()).or_default();
@@ -34,9 +35,9 @@ pub(super) fn manifest(image: &Image) -> Manifest {
     }
     Manifest {
         scope: Scope::all().without_application_topics(),
-        topics: Some(topics.map(|topic| (topic.name.to_string(), declared(image, topic))).collect()),
+        topics: Some(topics.map(|topic| (topic.name.to_string(), declared(image, topic))).collect_map()),
         acls: Some(image.acls().values().map(Acl::from).collect()),
-        quotas: Some(quotas.collect()),
+        quotas: Some(quotas.collect_map()),
         users: Some(users),
         ..Manifest::default()
     }
@@ -52,6 +53,6 @@ fn declared(image: &Image, topic: &kr_metadata::Topic) -> Topic {
         partitions: i32::try_from(topic.partitions.len()).ok(),
         replication_factor: replicas.max().and_then(|count| i16::try_from(count).ok()),
         assignment: Vec::new(),
-        configs: Some(configs.map(|(key, value)| (key.clone(), value.clone())).collect()),
+        configs: Some(configs.map(|(key, value)| (key.clone(), value.clone())).collect_map()),
     }
 }

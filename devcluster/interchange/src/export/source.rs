@@ -8,6 +8,7 @@ use kr_devcluster::{
 };
 use kr_kafka::configs;
 use kr_kafka::quota::ENFORCE_QUOTAS;
+use kr_maps::CollectMap;
 use kr_metadata::{Image, ResourceType};
 use kr_node::{ListenerConfig, Listeners};
 use kr_text::shell;
@@ -144,7 +145,7 @@ impl<'a> Source<'a> {
         let values = self.image().configs().resource(ResourceType::Broker, broker).into_iter().flatten();
         let lasting =
             values.filter(|(key, _)| !key.ends_with(".throttled.rate") && !key.starts_with("replica.alter."));
-        lasting.map(|(key, value)| (key.clone(), value.replace(&*own, &exported))).collect()
+        lasting.map(|(key, value)| (key.clone(), value.replace(&*own, &exported))).collect_map()
     }
 
     /// Returns the passwords of the SCRAM users that `kr dev` has created, unless they were changed since.

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::alter_client_quotas_request as request;
 use kr_wire::messages::alter_client_quotas_response::{EntityData, EntryData};
@@ -73,7 +74,7 @@ impl Controller {
     ) -> Result<Vec<MetadataRecord>, Refusal> {
         let known: &[(&str, bool)] = if key[0].0 == IP { &OF_ADDRESSES } else { &OF_CLIENTS };
         let operations: BTreeMap<&str, &request::OpData> =
-            entry.ops.iter().map(|operation| (operation.key.as_str(), operation)).collect();
+            entry.ops.iter().map(|operation| (operation.key.as_str(), operation)).collect_map();
         if operations.len() < entry.ops.len() {
             return Err(invalid("the request names a quota of the entity twice"));
         }

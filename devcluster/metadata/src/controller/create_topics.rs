@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::topic_name;
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, TopicId};
 use kr_wire::message::StrBytes;
@@ -195,7 +196,7 @@ impl Controller {
                 .topics()
                 .map(|t| t.name.as_ref())
                 .filter(|n| topic_name::may_collide(n, ignore_case));
-            names.map(|n| (topic_name::collision_key(n, ignore_case), n.to_owned())).collect()
+            names.map(|n| (topic_name::collision_key(n, ignore_case), n.to_owned())).collect_map()
         });
         match taken.get(&topic_name::collision_key(name, ignore_case)) {
             Some(other) => Err(illegal(format!("Topic '{name}' collides with existing topic: {other}"))),

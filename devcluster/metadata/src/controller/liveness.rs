@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 
@@ -34,7 +35,7 @@ impl Liveness {
         let session = |b: &Broker| {
             (b.id, Session { epoch: b.epoch, ends: ends(b), metadata_offset: -1, shutdown_offset: None })
         };
-        self.sessions = image.brokers().map(session).collect();
+        self.sessions = image.brokers().map(session).collect_map();
     }
 
     /// Removes all sessions.

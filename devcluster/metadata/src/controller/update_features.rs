@@ -9,6 +9,7 @@ use kr_kafka::configs::MIN_ISR;
 use kr_kafka::features::{
     self, ELR_VERSION, KRAFT_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
 };
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
@@ -129,7 +130,7 @@ impl Controller {
         let mut wanted: BTreeMap<String, i16> = self.image.features().clone();
         // If a feature occurs twice, the last level applies, as in Kafka.
         let updates: BTreeMap<String, &FeatureUpdateKey> =
-            updates.iter().map(|update| (update.feature.to_string(), update)).collect();
+            updates.iter().map(|update| (update.feature.to_string(), update)).collect_map();
         wanted.extend(updates.iter().map(|(name, update)| (name.clone(), update.max_version_level)));
         let mut records = Vec::new();
         for (name, update) in updates {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_kafka::features::KRAFT_VERSION;
+use kr_maps::CollectMap;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, Uuid};
 use kr_wire::metadata_records::{
     BrokerRegistrationChangeRecord, Endpoint, FeatureRange, FencedChange, RegisterBrokerRecord,
@@ -110,7 +111,7 @@ pub struct Registrations {
 
 fn ranges(features: &[FeatureRange]) -> BTreeMap<String, (i16, i16)> {
     let range = |f: &FeatureRange| (f.name.clone(), (f.min_supported_version, f.max_supported_version));
-    features.iter().map(range).collect()
+    features.iter().map(range).collect_map()
 }
 
 fn range_records(features: &BTreeMap<String, (i16, i16)>) -> Vec<FeatureRange> {

@@ -10,6 +10,7 @@ use kr_kafka::configs::{broker_key, list};
 use kr_kafka::jaas::{self, JaasEntry};
 use kr_kafka::principal_rules::PrincipalRules;
 use kr_kafka::sasl::Mechanism;
+use kr_maps::CollectMap;
 
 /// Invalid, missing or unsupported property of a listener. The message contains no secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -102,8 +103,8 @@ pub struct TlsSettings {
 impl TlsSettings {
     pub(super) fn read(properties: &ListenerProperties<'_>, has_sasl: bool) -> Result<Self, ListenerError> {
         const RULES: &str = "ssl.principal.mapping.rules";
-        let mut values: BTreeMap<_, _> =
-            TLS_KEYS.into_iter().filter_map(|key| Some((key, properties.text(key)?))).collect();
+        let mut values =
+            TLS_KEYS.into_iter().filter_map(|key| Some((key, properties.text(key)?))).collect_map();
         if !values.contains_key("ssl.keystore.location") && !values.contains_key("ssl.keystore.key") {
             return Err(properties.missing("ssl.keystore.location", "a key store"));
         }
@@ -203,7 +204,7 @@ fn passwords(properties: &ListenerProperties<'_>) -> Result<BTreeMap<String, Str
     let entry =
         entry.ok_or_else(|| properties.missing(&key, "an entry with options user_NAME=\"PASSWORD\""))?;
     let user = |(name, password): (String, String)| Some((name.strip_prefix("user_")?.to_owned(), password));
-    Ok(entry.options.into_iter().filter_map(user).collect())
+    Ok(entry.options.into_iter().filter_map(user).collect_map())
 }
 
 /// Rules for the tokens of OAUTHBEARER.

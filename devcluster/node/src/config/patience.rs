@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::{NodeConfig, Profile};
@@ -61,5 +62,5 @@ fn for_each(nodes: &BTreeSet<NodeId>, extra: Duration) -> ExtraTime {
     if extra.is_zero() {
         return ExtraTime::default();
     }
-    nodes.iter().map(|id| (*id, extra)).collect()
+    nodes.iter().map(|id| (*id, extra)).collect_map()
 }

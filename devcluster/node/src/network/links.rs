@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_maps::CollectMap;
 use kr_wire::fetch::{FetchRequest, FetchResponse};
 use kr_wire::header::{self, RequestHeader};
 use kr_wire::ids::{NodeId, ProducerId};
@@ -287,7 +288,7 @@ impl Links {
                         .api_keys
                         .iter()
                         .map(|row| (row.api_key, (row.min_version, row.max_version)))
-                        .collect();
+                        .collect_map();
                     link.stage = Stage::Up;
                     link.drain(node_id, out)
                 }

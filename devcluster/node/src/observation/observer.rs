@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_log::Piece;
+use kr_maps::CollectMap;
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::Frame;
@@ -57,7 +58,7 @@ impl Observer {
     fn update_topic_names(&mut self, image: &Image, offset: Offset) {
         if self.names_offset.replace(offset) != Some(offset) {
             self.topic_names =
-                Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect());
+                Arc::new(image.topics().map(|topic| (topic.id, topic.name.to_string())).collect_map());
         }
     }
 

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_kafka::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
+use kr_maps::CollectMap;
 use kr_metadata::image::Image;
 use kr_wire::time::Mono;
 
@@ -62,8 +63,8 @@ impl Quotas {
         if self.is_enforced && std::mem::take(&mut self.is_outdated) {
             let quotas = image.quotas().iter();
             self.entities = quotas
-                .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect()), values.clone()))
-                .collect();
+                .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect_map()), values.clone()))
+                .collect_map();
         }
         !self.entities.is_empty()
     }

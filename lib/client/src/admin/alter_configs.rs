@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kafka_protocol::messages::IncrementalAlterConfigsRequest;
 use kafka_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use kr_maps::CollectMap;
 use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 
@@ -148,7 +149,7 @@ impl Client {
 
         // The results are returned in the order of the changes.
         let indexes: BTreeMap<&ConfigTarget, usize> =
-            changes.iter().map(|(target, _)| target).zip(0..).collect();
+            changes.iter().map(|(target, _)| target).zip(0..).collect_map();
         results.sort_by_cached_key(|(target, _)| indexes.get(target).copied());
         Ok(results)
     }
@@ -185,8 +186,7 @@ impl Client {
         let answer = self.ask(route, &what, build).await?;
 
         let responses = answer.response.responses.iter();
-        let responses: BTreeMap<_, _> =
-            responses.map(|r| ((r.resource_type, r.resource_name.as_str()), r)).collect();
+        let responses = responses.map(|r| ((r.resource_type, r.resource_name.as_str()), r)).collect_map();
         let result = |(target, _): &(ConfigTarget, Vec<ConfigEdit>)| {
             let (kind, name) = target.resource();
             let what = target.attempt("change the configs of");

@@ -12,6 +12,7 @@ use kafka_protocol::messages::{
     ElectLeadersRequest, GroupId, OffsetDeleteRequest, RemoveRaftVoterRequest, UnregisterBrokerRequest,
     WriteTxnMarkersRequest,
 };
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::UnregisterControllerRequest;
 
@@ -136,7 +137,7 @@ impl Client {
             let allowed = AuthorizedOperations::from_wire(topic.topic_authorized_operations)?;
             Some((topic.name?.as_str().to_owned(), allowed))
         });
-        topics.collect()
+        topics.collect_map()
     }
 
     /// Returns the operations that are allowed on each group, as far as they are known. The groups need not exist.
@@ -153,10 +154,10 @@ impl Client {
                 let allowed = AuthorizedOperations::from_wire(group.authorized_operations);
                 (group.group_id.as_str().to_owned(), Ok(allowed))
             });
-            Ok(groups.collect())
+            Ok(groups.collect_map())
         };
         let found = self.ask_coordinators(ids, "describe groups", ask).await;
-        found.into_iter().filter_map(|(id, allowed)| Some((id, allowed.ok()??))).collect()
+        found.into_iter().filter_map(|(id, allowed)| Some((id, allowed.ok()??))).collect_map()
     }
 }
 

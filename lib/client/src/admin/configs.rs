@@ -7,6 +7,7 @@ use kafka_protocol::messages::DescribeConfigsRequest;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kr_kafka::secrets::has_secret_url;
 use kr_kafka::wire_enum;
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::DescribeConfigsResponse;
@@ -236,7 +237,7 @@ impl Client {
             (answered, _) => answered?,
         };
 
-        let asked: BTreeMap<_, _> = targets.iter().map(|target| (target.resource(), target)).collect();
+        let asked = targets.iter().map(|target| (target.resource(), target)).collect_map();
         let described = answer.response.results.into_iter().filter_map(|result| {
             let target = *asked.get(&(result.resource_type, result.resource_name.as_str().to_owned()))?;
             Some((target.clone(), entries(target, result)))

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kafka_protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kafka_protocol::messages::describe_log_dirs_request::DescribableLogDirTopic;
 use kafka_protocol::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, TopicName};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::alter_replica_log_dirs_response::AlterReplicaLogDirPartitionResult;
@@ -67,7 +68,7 @@ impl Client {
             let topics = topics.map(<[String]>::to_vec);
             async move { (broker, client.log_dirs_of(broker, topics.as_deref()).await) }
         });
-        let found: LogDirs = all_results(asked.collect()).await.into_iter().collect();
+        let found: LogDirs = all_results(asked.collect()).await.into_iter().collect_map();
         self.note_denials("sizes and log directories", found.values());
         found
     }
@@ -145,7 +146,7 @@ impl Client {
             let what = format!("move {partition} of broker {broker}");
             (partition, check_code(what, result.error_code, None))
         };
-        Ok(results.map(result).collect())
+        Ok(results.map(result).collect_map())
     }
 }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kafka_protocol::messages::DescribeClusterRequest;
+use kr_maps::CollectMap;
 use kr_wire::ids::{DirectoryId, NodeId};
 
 use super::cluster::{ClusterNode, cluster_node};
@@ -180,7 +181,7 @@ impl Client {
         });
 
         let mut found: BTreeMap<NodeId, Option<Vec<Feature>>> =
-            all_results(asked.collect()).await.into_iter().collect();
+            all_results(asked.collect()).await.into_iter().collect_map();
         for node in nodes {
             node.features = found.remove(&node.id).flatten();
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_protocol::messages::{BrokerId, ListOffsetsRequest};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
@@ -133,7 +134,7 @@ impl Client {
             .ask_broker(broker, partitions.to_vec(), LookupRole::Debugger, wait)
             .await
             .into_iter()
-            .collect()
+            .collect_map()
     }
 
     /// Looks up positions on one broker as a consumer, without retries. The end offset is the high watermark. Fails for
@@ -145,7 +146,7 @@ impl Client {
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
         let wait = self.options().request_timeout.min(self.options().timeout);
         let asker = LookupRole::Consumer(IsolationLevel::ReadUncommitted);
-        self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await.into_iter().collect()
+        self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await.into_iter().collect_map()
     }
 
     fn find_offsets<'a>(
@@ -155,7 +156,7 @@ impl Client {
         limit: RetryLimit,
     ) -> BoxFuture<'a, FoundOffsets> {
         Box::pin(async move {
-            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
+            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect_map();
             let tries = RetryLoop::new(self, "look up offsets");
             self.learn_topics(partitions.keys()).await;
             let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
@@ -250,7 +251,7 @@ impl Client {
             let refusal = refused(&partition, ErrorCode::UNSUPPORTED_VERSION);
             (partition, Err(refusal))
         };
-        Vec::into_iter(too_new).map(unsupported).collect()
+        Vec::into_iter(too_new).map(unsupported).collect_map()
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kafka_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use kafka_protocol::messages::elect_leaders_request::TopicPartitions;
 use kafka_protocol::messages::{DeleteRecordsRequest, ElectLeadersRequest};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::messages::elect_leaders_response::PartitionResult as PartitionElectionResult;
@@ -68,7 +69,7 @@ impl Client {
             let what = format!("elect a leader of {topic_partition}");
             (topic_partition, check_code(what, result.error_code, result.error_message.as_ref()))
         };
-        Ok(results.map(result).collect())
+        Ok(results.map(result).collect_map())
     }
 
     /// Deletes the records of partitions before an offset. Returns the new log start offsets.

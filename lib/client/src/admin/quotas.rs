@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use kafka_protocol::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use kafka_protocol::messages::{AlterClientQuotasRequest, DescribeClientQuotasRequest};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
+use kr_maps::CollectMap;
 
 use super::{check_code, fail_if_temporary, wire_text};
 use crate::Client;
@@ -28,7 +29,7 @@ impl Client {
                 )
             });
             let values = entry.values.iter().map(|value| (value.key.as_str().to_owned(), value.value));
-            quotas.entry(QuotaEntity(parts.collect())).or_default().extend(values);
+            quotas.entry(QuotaEntity(parts.collect_map())).or_default().extend(values);
         }
         Ok(quotas)
     }
@@ -75,7 +76,7 @@ impl Client {
                     part.entity_name.as_ref().map(|n| n.as_str().to_owned()),
                 )
             });
-            let entity = QuotaEntity(parts.collect());
+            let entity = QuotaEntity(parts.collect_map());
             let what = format!("change the quotas of {entity}");
             let outcome = check_code(what, entry.error_code, entry.error_message.as_ref());
             (entity, outcome)

@@ -11,6 +11,7 @@ use kafka_protocol::messages::{
 };
 use kr_kafka::profile::ClusterProfile;
 use kr_kafka::rules::Rule;
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::ListPartitionReassignmentsResponse;
 use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
@@ -97,7 +98,7 @@ impl Client {
             let what = format!("reassign {name}");
             (name, check_code(what, result.error_code, result.error_message.as_ref()))
         };
-        let mut results: BTreeMap<_, _> = results.map(result).collect();
+        let mut results = results.map(result).collect_map();
 
         for name in wanted.keys() {
             results.entry(name.clone()).or_insert_with(|| {
@@ -161,5 +162,5 @@ fn ongoing_reassignments(
         };
         (name, reassignment)
     });
-    found.collect()
+    found.collect_map()
 }

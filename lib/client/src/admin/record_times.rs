@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kr_maps::CollectMap;
 use kr_wire::batch::{BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::error_code::ErrorCode;
@@ -173,7 +174,7 @@ fn next_steps(wanted: Vec<FetchRange>, fetched: Result<FetchResult, Error>) -> V
     };
     let is_alone = wanted.len() == 1;
     let from: BTreeMap<&TopicPartition, Offset> =
-        wanted.iter().map(|wanted| (&wanted.topic_partition, wanted.from)).collect();
+        wanted.iter().map(|wanted| (&wanted.topic_partition, wanted.from)).collect_map();
     let step = |(topic_partition, answer): &(TopicPartition, FetchPartitionResponse)| {
         let from = *from.get(topic_partition)?;
         Some((topic_partition.clone(), next_step(topic_partition, from, answer, is_alone)))

@@ -14,6 +14,7 @@ use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
 use kafka_protocol::messages::{
     BrokerId, CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, MetadataRequest, TopicName,
 };
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::messages::create_topics_response::CreatableTopicResult;
@@ -154,7 +155,7 @@ impl Client {
             let mut attempt = 0;
             loop {
                 let failed = match self.refresh(Topics::Named(names), tries.wait()).await {
-                    Ok(failed) => failed.into_iter().collect::<BTreeMap<String, ErrorCode>>(),
+                    Ok(failed) => failed.into_iter().collect_map(),
                     Err(error) => {
                         tries.again(error, Route::Any).await?;
                         continue;
@@ -240,7 +241,8 @@ impl Client {
     ) -> Result<TopicResult<CreatedTopic>, Error> {
         let what = if validate_only { "try to create topics" } else { "create topics" };
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
-        let by_name: BTreeMap<&String, &NewTopic> = topics.iter().map(|topic| (&topic.name, topic)).collect();
+        let by_name: BTreeMap<&String, &NewTopic> =
+            topics.iter().map(|topic| (&topic.name, topic)).collect_map();
         let max_records_per_topic = topics.iter().map(NewTopic::records).max().unwrap_or(1);
 
         self.change_topics(
@@ -551,6 +553,6 @@ fn created(result: &CreatableTopicResult, version: i16) -> CreatedTopic {
         replication_factor: Some(result.replication_factor).filter(|count| tells && *count >= 0),
         configs: (result.configs.iter().flatten())
             .filter_map(|config| Some((config.name.to_string(), config.value.as_ref()?.to_string())))
-            .collect(),
+            .collect_map(),
     }
 }

@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -81,7 +82,7 @@ impl Client {
             let is_trimmed = offsets.start > Offset::ZERO;
             (is_trimmed && !offsets.is_empty()).then_some((partition, TimeSearch { time_ms, offsets }))
         });
-        searches.collect()
+        searches.collect_map()
     }
 
     async fn look_up_each(
@@ -107,8 +108,10 @@ impl Client {
         }
 
         // Usually the first record matches, which one small fetch shows for all partitions of a leader.
-        let starts =
-            searches.iter().map(|(partition, search)| (partition.clone(), search.offsets.start)).collect();
+        let starts = searches
+            .iter()
+            .map(|(partition, search)| (partition.clone(), search.offsets.start))
+            .collect_map();
         for (partition, first) in self.find_record_times(&starts, isolation).await {
             if let Ok(Some(record)) = first
                 && record.timestamp_ms >= Some(searches[&partition].time_ms)

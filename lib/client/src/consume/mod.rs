@@ -18,6 +18,7 @@ mod responses;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use tokio::time::Instant;
@@ -192,9 +193,11 @@ impl Consumer {
         self.ready_bytes = 0;
         self.locating.clear();
         self.starts.clear();
-        self.positions = spans.iter().map(|span| (span.topic_partition.clone(), span.from)).collect();
-        self.readings =
-            spans.into_iter().map(|span| (span.topic_partition.clone(), PartitionReader::of(span))).collect();
+        self.positions = spans.iter().map(|span| (span.topic_partition.clone(), span.from)).collect_map();
+        self.readings = spans
+            .into_iter()
+            .map(|span| (span.topic_partition.clone(), PartitionReader::of(span)))
+            .collect_map();
     }
 
     /// Stops reading a partition. Records that were already fetched are dropped.
@@ -433,7 +436,7 @@ impl Consumer {
         let wait = self.client.options().request_timeout;
         let failed: BTreeMap<String, ErrorCode> =
             match self.client.refresh_elsewhere(Topics::Named(&names), wait).await {
-                Ok(failed) => failed.into_iter().collect(),
+                Ok(failed) => failed.into_iter().collect_map(),
                 Err(error) if error.is_failed_login() && self.waits_for_leader() => return Err(error),
                 Err(error) => {
                     tracing::debug!(%error, "the metadata did not change");

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -269,7 +270,7 @@ impl Client {
             RetryLimit::Deadline => self.offsets(&partitions, isolation).await,
             RetryLimit::None => {
                 let wait = self.options().request_timeout.min(self.options().timeout);
-                self.ask_leaders(partitions.into_iter().collect(), isolation, wait).await
+                self.ask_leaders(partitions.into_iter().collect_map(), isolation, wait).await
             }
         }
     }

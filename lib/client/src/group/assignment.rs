@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
+use kr_maps::CollectMap;
 use kr_wire::ids::Offset;
 use kr_wire::messages::JoinGroupResponse;
 use tokio::time::Instant;
@@ -56,7 +57,7 @@ impl GroupConsumer {
         let counted = described.into_iter().map(|(name, topic)| {
             (Arc::from(name), topic.map_or(0, |topic| i32::try_from(topic.partitions.len()).unwrap_or(0)))
         });
-        let counts: BTreeMap<_, _> = counted.collect();
+        let counts = counted.collect_map();
 
         let assignments = consumer_protocol::range(&members, &counts);
         self.as_leader = Some(AssignedTopics { counts, checked_at: Instant::now() });

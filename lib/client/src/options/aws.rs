@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
+
 use super::Secret;
 use super::jaas::JaasEntry;
 use super::value::hidden;
@@ -39,7 +41,7 @@ pub struct AwsOptions {
 impl AwsOptions {
     pub(super) fn set_login(&mut self, entry: &JaasEntry) {
         let option = |name| Some((name, hidden(entry.option(name)?)?));
-        self.login = LOGIN_OPTIONS.into_iter().filter_map(option).collect();
+        self.login = LOGIN_OPTIONS.into_iter().filter_map(option).collect_map();
     }
 
     /// Returns an option of the login module.

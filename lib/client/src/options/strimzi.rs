@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
+
 use super::Secret;
 use super::jaas::JaasEntry;
 
@@ -66,7 +68,7 @@ pub struct StrimziOptions(BTreeMap<String, Secret>);
 impl StrimziOptions {
     pub(super) fn of(entry: &JaasEntry) -> Self {
         let known = entry.options.iter().filter(|(name, _)| is_known(name));
-        Self(known.map(|(name, value)| (name.clone(), Secret::new(value))).collect())
+        Self(known.map(|(name, value)| (name.clone(), Secret::new(value))).collect_map())
     }
 
     /// Replaces each option for which `find` has a value. Strimzi prefers system properties and environment variables

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kafka_protocol::messages::{InitProducerIdRequest, TransactionalId};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::header::RequestHeader;
 use kr_wire::ids::{NodeId, ProducerId};
@@ -143,7 +144,7 @@ async fn send(
     }
     // The response may contain only the ids.
     let names: BTreeMap<TopicRef, Arc<str>> =
-        topics.keys().map(|topic| (naming.reference(topic), Arc::clone(topic))).collect();
+        topics.keys().map(|topic| (naming.reference(topic), Arc::clone(topic))).collect_map();
 
     let wait = client.options().request_timeout;
     let request = ProduceRequest {

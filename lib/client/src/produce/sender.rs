@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use tokio::sync::{mpsc, oneshot};
@@ -455,7 +456,7 @@ impl Sender {
     fn refreshed(&mut self, topics: &[Arc<str>], failed: Result<Vec<(String, ErrorCode)>, Error>) {
         self.is_refreshing = false;
         let failed = match failed {
-            Ok(failed) => failed.into_iter().collect(),
+            Ok(failed) => failed.into_iter().collect_map(),
             Err(error) => {
                 tracing::debug!(%error, "the metadata did not change");
                 BTreeMap::new()

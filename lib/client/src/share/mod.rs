@@ -17,6 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kafka_protocol::messages::{GroupId, ShareGroupHeartbeatRequest, TopicName};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId, Uuid, uuid_text};
 use kr_wire::message::StrBytes;
@@ -381,7 +382,7 @@ impl ShareConsumer {
     fn topic_ids(&self) -> BTreeMap<TopicId, Arc<str>> {
         let view = self.client.view();
         let id = |name: &Arc<str>| Some((view.topic(name)?.id?, Arc::clone(name)));
-        self.options.topics.iter().filter_map(id).collect()
+        self.options.topics.iter().filter_map(id).collect_map()
     }
 
     /// Sends a fetch to each leader without a pending one. Returns the time of the next attempt.
@@ -403,7 +404,7 @@ impl ShareConsumer {
         }
 
         let ids: BTreeMap<Arc<str>, TopicId> =
-            self.topic_ids().into_iter().map(|(id, name)| (name, id)).collect();
+            self.topic_ids().into_iter().map(|(id, name)| (name, id)).collect_map();
         let mut wake_at = self.heartbeat_at;
         // A session without wanted partitions may still have to acknowledge records or forget partitions.
         for (leader, session) in &mut self.sessions {

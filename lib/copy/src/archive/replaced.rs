@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 
 use super::read::Archive;
 use crate::contents::{Contents, TopicState, partition_of};
@@ -28,7 +29,7 @@ impl Renaming {
         *map = std::mem::take(map)
             .into_iter()
             .map(|(partition, value)| (self.apply(partition), value))
-            .collect();
+            .collect_map();
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
 use kr_ops::report::Failure;
@@ -167,7 +168,7 @@ impl ArchiveCopy {
             let offsets = contents.groups.get(id).into_iter().flat_map(|group| &group.offsets);
             let offsets =
                 offsets.map(|at| (partition_of(&at.topic, at.partition), (at.offset, at.metadata.clone())));
-            offsets.filter(|(partition, _)| wanted.contains_key(partition)).collect()
+            offsets.filter(|(partition, _)| wanted.contains_key(partition)).collect_map()
         };
 
         let mut ids: BTreeSet<&String> = source.groups.keys().collect();

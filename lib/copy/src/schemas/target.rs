@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_ops::change::{Change, CompatibilityLevel};
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
@@ -38,7 +39,7 @@ impl TargetSchemas {
     pub fn new<'a>(registry: Registry, topics: impl Iterator<Item = (&'a str, &'a str)>) -> Self {
         let subjects = topics
             .flat_map(|(from, to)| RecordField::BOTH.map(|field| (field.subject(from), field.subject(to))))
-            .collect();
+            .collect_map();
         Self {
             registry,
             subjects,

@@ -8,6 +8,7 @@ use std::time::Duration;
 use kr_client::admin::{ActiveProducer, TopicPartition};
 use kr_client::consume::{LocatedRange, ReadNotice};
 use kr_client::{Client, ReadEvent, ReadPlan, StoredBatch};
+use kr_maps::CollectMap;
 use kr_ops::observer::Observer;
 use kr_wire::fetch::IsolationLevel;
 use tokio::time::Instant;
@@ -100,8 +101,10 @@ impl OpenTransactions<'_> {
     /// Returns the partitions in which all hidden records are known to belong to open transactions.
     async fn with_only_uncommitted_records(&mut self) -> BTreeSet<TopicPartition> {
         let described = self.client.describe_producers(&self.hidden.keys().cloned().collect(), None).await;
-        let mut producers: BTreeMap<_, _> =
-            described.into_iter().filter_map(|(partition, found)| Some((partition, found.ok()?))).collect();
+        let mut producers = described
+            .into_iter()
+            .filter_map(|(partition, found)| Some((partition, found.ok()?)))
+            .collect_map();
         // A transaction that has just ended must not look like committed records behind another one.
         self.look_up_ends().await;
 

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{CommittedOffset, GroupType, Offsets, TopicPartition};
+use kr_maps::CollectMap;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::group::changeable::{ChangeableGroup, find_changeable_groups};
 use kr_ops::group::reset::changes::{GroupChange, offsets_of};
@@ -58,7 +59,7 @@ impl ClusterCopy {
         found
             .into_iter()
             .map(|(id, group)| (id.clone(), (group, offsets.remove(&id).unwrap_or_default())))
-            .collect()
+            .collect_map()
     }
 
     /// Returns true if this copy has committed a target offset for a group in a source partition.
@@ -235,8 +236,8 @@ impl ClusterCopy {
             .into_iter()
             .for_each(|undo| self.add_undo(undo, observer));
         self.tally.failures.extend(sent.failures);
-        let set: BTreeMap<_, _> =
-            sent.items.iter().map(|row| ((&*row.group, &*row.topic, row.partition), row.new)).collect();
+        let set =
+            sent.items.iter().map(|row| ((&*row.group, &*row.topic, row.partition), row.new)).collect_map();
         for topic in self.tally.topics.values_mut() {
             topic.offsets.retain_mut(|offset| {
                 offset.target = set.get(&(&*offset.group, &*topic.target, offset.partition)).copied();

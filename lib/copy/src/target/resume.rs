@@ -1,11 +1,12 @@
 //! Finds out where each partition continues. The progress file counts only as far as the target ends where it says.
 //! Any further records are compared with the source, so a run also continues the work of another machine.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_client::{Error, ErrorClass};
+use kr_maps::CollectMap;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::Failure;
@@ -310,10 +311,9 @@ impl ClusterCopy {
         store: &mut DigestStore,
         observer: &mut dyn Observer,
     ) -> Result<Vec<(TopicPartition, Result<DigestList, Error>)>, OpsError> {
-        let source_of: BTreeMap<_, _> =
-            unknown.keys().map(|source| (self.target_of(source), source.clone())).collect();
+        let source_of = unknown.keys().map(|source| (self.target_of(source), source.clone())).collect_map();
         let ranges =
-            source_of.iter().map(|(target, source)| (target.clone(), unknown[source].clone())).collect();
+            source_of.iter().map(|(target, source)| (target.clone(), unknown[source].clone())).collect_map();
         let is_own = |target: &TopicPartition, producer: Option<ProducerId>, _| {
             self.is_own_producer(&source_of[target], producer)
         };

@@ -9,6 +9,7 @@ use kr_client::admin::{AclOperation, ConfigDetail, ConfigEntry, ConfigTarget, Ne
 use kr_client::cluster_view::Topic;
 use kr_client::undo::UndoData;
 use kr_kafka::configs::is_same_value;
+use kr_maps::CollectMap;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::observer::{Observer, warn_each};
@@ -57,7 +58,7 @@ impl TargetTopic {
 
         self.partitions = i32::try_from(found.partitions.len()).unwrap_or(i32::MAX);
         self.configs =
-            entries.iter().filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect();
+            entries.iter().filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect_map();
         self.config_entries = entries;
     }
 
@@ -146,7 +147,7 @@ impl ClusterCopy {
 
         self.plan_new(&missing, observer).await?;
         if !existing.is_empty() {
-            self.plan_existing(&existing, configs?.into_iter().collect(), observer);
+            self.plan_existing(&existing, configs?.into_iter().collect_map(), observer);
         }
 
         for failure in failures(denied) {
@@ -203,7 +204,7 @@ impl ClusterCopy {
 
     /// Returns the names of the sources by those of their targets.
     pub(super) fn sources_by_target(&self) -> BTreeMap<String, String> {
-        self.topics.iter().map(|(source, topic)| (topic.name.clone(), source.clone())).collect()
+        self.topics.iter().map(|(source, topic)| (topic.name.clone(), source.clone())).collect_map()
     }
 
     async fn plan_new(&mut self, sources: &[String], observer: &mut dyn Observer) -> Result<(), OpsError> {

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
 use kr_ops::report::Failure;
@@ -67,7 +68,7 @@ impl ClusterCopy {
         let mut targets = self.read_targets(existing, &noted, &mut store, observer).await?;
 
         let readable = selected.into_iter().filter(|partition| !self.tally.failed.contains(partition));
-        let ranges = readable.map(|partition| (partition.clone(), self.selected(&partition))).collect();
+        let ranges = readable.map(|partition| (partition.clone(), self.selected(&partition))).collect_map();
         let sources = self.source.read_to_verify(ranges, &mut store, &mut self.tally, observer).await?;
 
         let now_ms = jiff::Timestamp::now().as_millisecond();
@@ -111,9 +112,9 @@ impl ClusterCopy {
         observer: &mut dyn Observer,
     ) -> Result<DigestLists, OpsError> {
         let logs = self.locate(partitions, IsolationLevel::ReadCommitted).await;
-        let sources: BTreeMap<_, _> =
-            logs.keys().map(|source| (self.target_of(source), source.clone())).collect();
-        let ranges = sources.iter().map(|(target, source)| (target.clone(), logs[source].clone())).collect();
+        let sources = logs.keys().map(|source| (self.target_of(source), source.clone())).collect_map();
+        let ranges =
+            sources.iter().map(|(target, source)| (target.clone(), logs[source].clone())).collect_map();
         self.logs.extend(logs);
 
         // Tells the records that are copies from those that other clients wrote.

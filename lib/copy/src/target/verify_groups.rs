@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::{CommittedOffset, GroupDescription, GroupType, TopicPartition};
+use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::report::{Failure, successes};
 use kr_text::count::counted;
@@ -195,7 +196,10 @@ impl ClusterCopy {
         for (broker, error) in &unasked {
             self.tally.failures.push(Failure::of(format!("broker {broker}"), error));
         }
-        Ok(listed.into_iter().map(|group| (group.id, group_type_of(group.group_type.as_deref()))).collect())
+        Ok(listed
+            .into_iter()
+            .map(|group| (group.id, group_type_of(group.group_type.as_deref())))
+            .collect_map())
     }
 
     /// Returns at most one loss and one other difference for each group.
@@ -206,7 +210,7 @@ impl ClusterCopy {
     ) -> Vec<Difference> {
         let differing =
             offsets.iter().map(|(id, offsets)| (id, self.differing_offsets(id, offsets, compared)));
-        let differing: BTreeMap<_, _> = differing.collect();
+        let differing = differing.collect_map();
         let skipping = differing
             .iter()
             .filter(|(_, offsets)| offsets.iter().any(|offset| offset.mismatch.skips_records()));
@@ -266,6 +270,6 @@ impl ClusterCopy {
             return BTreeMap::new();
         }
         let described = self.client.describe_groups(&ids).await;
-        described.into_iter().filter_map(|(id, group)| Some((id, group.ok()?))).collect()
+        described.into_iter().filter_map(|(id, group)| Some((id, group.ok()?))).collect_map()
     }
 }

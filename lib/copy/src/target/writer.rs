@@ -10,6 +10,7 @@ use std::time::Duration;
 use kr_client::admin::TopicPartition;
 use kr_client::produce::{BatchResult, EncodedBatch, Sequence};
 use kr_client::{ErrorCode, Producer, ProducerOptions};
+use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
 use kr_ops::report::Failure;
@@ -124,7 +125,7 @@ struct Round {
 impl Round {
     fn new(writers: BTreeMap<TopicPartition, PartitionWriter>) -> Self {
         let sources =
-            writers.iter().map(|(source, writer)| (writer.target.clone(), source.clone())).collect();
+            writers.iter().map(|(source, writer)| (writer.target.clone(), source.clone())).collect_map();
         Self { writers, sources, stopped: Vec::new(), buffered_bytes: 0 }
     }
 

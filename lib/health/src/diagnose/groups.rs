@@ -8,6 +8,7 @@ use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Topic;
 use kr_kafka::coordinator::partition_for;
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
+use kr_maps::CollectMap;
 use kr_text::shell::operand;
 
 use crate::cause::Cause;
@@ -25,7 +26,7 @@ struct Patient<'a> {
 /// Adds the groups to the effects of the causes that block them, and new causes for the others.
 pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     let topics: BTreeMap<&str, &Topic> =
-        facts.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
+        facts.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
 
     let mut to_blame = Vec::new();
     for group in &facts.groups {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
+use kr_maps::CollectMap;
 use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
 
@@ -25,7 +26,9 @@ impl Failures {
     fn among(causes: &[Cause]) -> Self {
         let by_node = |is_wanted: fn(CauseKind) -> bool| {
             let wanted = causes.iter().enumerate().filter(|(_, cause)| is_wanted(cause.kind));
-            wanted.flat_map(|(index, cause)| cause.scope.nodes.iter().map(move |id| (*id, index))).collect()
+            wanted
+                .flat_map(|(index, cause)| cause.scope.nodes.iter().map(move |id| (*id, index)))
+                .collect_map()
         };
         Self {
             absent: by_node(CauseKind::is_outage),

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use kr_client::admin::{GroupDescription, Positions};
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::packed::{PackedList, PackedObservation};
@@ -70,8 +71,8 @@ impl GroupHistory {
     fn before(&self, at_ms: i64) -> Option<GroupObservation> {
         let latest =
             self.latest.as_ref().filter(|latest| (0..GAP_MS).contains(&(at_ms - latest.at_ms)))?.unpack();
-        let partitions: BTreeMap<_, _> =
-            latest.positions.keys().cloned().zip(self.partition_times.as_ref()?.unpack()).collect();
+        let partitions =
+            latest.positions.keys().cloned().zip(self.partition_times.as_ref()?.unpack()).collect_map();
         Some(GroupObservation { times: GroupTimes { partitions, ..self.times.clone() }, ..latest })
     }
 

@@ -4,6 +4,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 
 use kr_client::admin::{CommittedOffset, GroupDescription, LogRange, Position, TopicPartition};
+use kr_maps::CollectMap;
 use kr_wire::ids::{Offset, PartitionId};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -81,7 +82,7 @@ impl PackedObservation {
         }
 
         let group = GroupDescription::clone(&self.group);
-        let positions = positions.into_iter().collect();
+        let positions = positions.into_iter().collect_map();
         GroupObservation { at_ms: self.at_ms, group, positions, times: GroupTimes::default() }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::finding::{FindingId, GroupFinding, problem, truncate_evidence};
 use super::{GroupEvidence, GroupObservation, PartitionTimes, Since, StuckRebalance, is_rebalancing};
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
+use kr_maps::CollectMap;
 
 /// Time within which healthy members stop for a rebalance. They learn of it from a heartbeat, every 3 seconds by default.
 const STOPPED_WITHIN_MS: i64 = 4_000;
@@ -186,7 +187,7 @@ pub(crate) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
         .iter()
         .filter(|member| member.is_behind(first))
         .map(|member| (member.id.as_str(), member.epoch))
-        .collect();
+        .collect_map();
     let is_late = |member: &&GroupMember| {
         member.is_behind(second) && was_behind.get(member.id.as_str()) == Some(&member.epoch)
     };
@@ -218,11 +219,11 @@ pub(crate) fn reconciling(case: &GroupEvidence) -> Option<GroupFinding> {
 /// Returns the member that reads each partition, or that was the last to read it.
 fn holders(seen: &GroupObservation) -> BTreeMap<&TopicPartition, &GroupMember> {
     let members: BTreeMap<&str, &GroupMember> =
-        seen.group.members.iter().map(|member| (member.id.as_str(), member)).collect();
+        seen.group.members.iter().map(|member| (member.id.as_str(), member)).collect_map();
     let former = seen.times.partitions.iter().filter_map(|(partition, times)| {
         Some((partition, *members.get(times.owners.first()?.member.as_str())?))
     });
-    former.chain(seen.assigned().into_iter().map(|(partition, owners)| (partition, owners[0]))).collect()
+    former.chain(seen.assigned().into_iter().map(|(partition, owners)| (partition, owners[0]))).collect_map()
 }
 
 /// Returns the partitions in a member's target assignment that it has not received yet, with the member that still

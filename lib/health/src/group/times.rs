@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
@@ -150,7 +151,7 @@ impl GroupTimes {
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
             written_ms: previous.and_then(|previous| written_ms(previous, now)),
             lost_ms: previous.and_then(lost_ms),
-            partitions: now.positions.iter().map(partition_times).collect(),
+            partitions: now.positions.iter().map(partition_times).collect_map(),
         }
     }
 }

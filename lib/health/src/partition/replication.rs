@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use kr_kafka::profile::ClusterProfile;
 use kr_kafka::rules::Rule;
+use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use kr_client::admin::{Reassignment, TopicPartition};
@@ -111,7 +112,12 @@ impl AddedReplicas {
 
 impl From<&BTreeMap<TopicPartition, Reassignment>> for AddedReplicas {
     fn from(under_way: &BTreeMap<TopicPartition, Reassignment>) -> Self {
-        Self(under_way.iter().map(|(partition, moving)| (partition.clone(), moving.adding.clone())).collect())
+        Self(
+            under_way
+                .iter()
+                .map(|(partition, moving)| (partition.clone(), moving.adding.clone()))
+                .collect_map(),
+        )
     }
 }
 

@@ -7,6 +7,7 @@ use crate::check_id::CheckId;
 use crate::target::Target;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_kafka::finding::Severity;
+use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
@@ -219,7 +220,7 @@ fn of_topics(facts: &Facts, is_so: impl Fn(&Facts, &Topic) -> bool) -> Vec<Sympt
 
 fn one_rack(facts: &Facts) -> Vec<Symptom> {
     let racks: BTreeMap<NodeId, &str> =
-        facts.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.as_deref()?))).collect();
+        facts.brokers.iter().filter_map(|broker| Some((broker.id, broker.rack.as_deref()?))).collect_map();
     let all: BTreeSet<&str> = racks.values().copied().collect();
     if all.len() < 2 {
         return Vec::new();
@@ -262,7 +263,7 @@ fn leaders_not_preferred(facts: &Facts) -> Vec<Symptom> {
 
 /// Reports brokers with at least 50 percent and 10 partitions more than the average.
 fn skew(facts: &Facts, nodes: impl Fn(&Topic, &Partition) -> Vec<NodeId>, verb: &str) -> Vec<Symptom> {
-    let mut counts: BTreeMap<NodeId, usize> = facts.in_service().map(|broker| (broker.id, 0)).collect();
+    let mut counts: BTreeMap<NodeId, usize> = facts.in_service().map(|broker| (broker.id, 0)).collect_map();
     for (topic, partition) in facts.partitions() {
         for node in nodes(topic, partition) {
             if let Some(count) = counts.get_mut(&node) {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use kr_client::cluster_view::Topic;
 use kr_kafka::finding::Severity;
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::check::{Check, Rule, Symptom};
@@ -64,7 +65,7 @@ fn takes_replicas(facts: &Facts, id: NodeId) -> bool {
 
 /// Describes two brokers of a rack of which one has at least 50 percent more replicas.
 fn skew(topic: &Topic, racks: &Racks<'_>) -> Option<String> {
-    let mut counts: BTreeMap<NodeId, usize> = racks.values().flatten().map(|id| (*id, 0)).collect();
+    let mut counts: BTreeMap<NodeId, usize> = racks.values().flatten().map(|id| (*id, 0)).collect_map();
     for replica in topic.partitions.iter().flat_map(|partition| &partition.replicas) {
         // A topic on a broker that is down or cordoned needs a drain first.
         *counts.get_mut(replica)? += 1;

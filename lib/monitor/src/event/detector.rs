@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 
 use crate::event::known_state::KnownState;
@@ -257,7 +258,7 @@ impl EventDetector {
     /// reasons why the list may be incomplete.
     fn look_at_groups(&mut self, groups: &[Group], gaps: &[UnknownReason], at: Time, events: &mut Events) {
         let mut now: States =
-            groups.iter().map(|group| (Arc::clone(&group.id), group.state.clone())).collect();
+            groups.iter().map(|group| (Arc::clone(&group.id), group.state.clone())).collect_map();
         let is_complete = gaps.is_empty();
         let Some(SeenGroups { at: since, states: before, is_complete: was_complete }) = self.groups.take()
         else {

@@ -12,6 +12,7 @@ use kr_health::{
     GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupSummary, GroupVerdict, NextRecord,
     PartitionOwner, PartitionTimes, is_rebalancing,
 };
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
@@ -263,7 +264,7 @@ pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
     let seen = &case.second;
 
     let member_indexes: BTreeMap<&str, usize> =
-        seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect();
+        seen.group.members.iter().map(|member| member.id.as_str()).zip(0..).collect_map();
     let owner = |owner: &PartitionOwner| {
         let member = *member_indexes.get(owner.member.as_str())?;
         Some(ReportedOwner { member, since: owner.since, is_former: owner.is_former })

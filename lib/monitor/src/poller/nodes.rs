@@ -5,6 +5,7 @@ use std::time::Duration;
 use kr_client::admin::QuorumStatus;
 use kr_collect::{CertificateReader, NodeRequest, ThrottleWatch};
 use kr_health::{Facts, ReplicaProgress};
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::Poller;
@@ -40,7 +41,7 @@ impl Poller {
     pub(super) fn node_request(&self) -> NodeRequest {
         let mut request = NodeRequest::of(&Facts {
             brokers: self.cluster.iter().flat_map(|cluster| &cluster.brokers).map(Broker::node).collect(),
-            unreachable: self.silent.iter().map(|id| (*id, String::new())).collect(),
+            unreachable: self.silent.iter().map(|id| (*id, String::new())).collect_map(),
             quorum: self.nodes.quorum.clone(),
             silent_quorum: self.nodes.is_quorum_silent.then(String::new),
             ..Facts::default()

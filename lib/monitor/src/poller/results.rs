@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kr_client::Error;
 use kr_kafka::rules::Rule;
+use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, Offset};
 
 use super::exact::combine;
@@ -191,7 +192,7 @@ impl Poller {
     fn fill_starts(&mut self, ends: &mut [PartitionEnds]) {
         if ends.iter().any(|ends| ends.start != Err(UnknownReason::NotAsked)) {
             self.starts =
-                ends.iter().map(|ends| (ends.topic_partition.clone(), ends.start.clone())).collect();
+                ends.iter().map(|ends| (ends.topic_partition.clone(), ends.start.clone())).collect_map();
             return;
         }
         for ends in ends {

@@ -1,13 +1,14 @@
 //! Requests of the polls that recordings do not contain: the readers and configs of a topic, transactional ids, and
 //! ACLs. A failure is part of the result, so that a page never shows an unknown list as empty.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_client::admin::{
     AclFilter, ConfigEntry, ConfigSource, ConfigTarget, Listing, TransactionFilter, is_open_transaction,
 };
 use kr_client::{Client, ErrorCode};
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::convert;
@@ -21,8 +22,7 @@ const DESCRIBED_MAX: usize = 2_000;
 pub async fn readers(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Readers {
     let (listed, gap) = super::diagnosis::listed_groups(client, brokers, silent).await;
     let subscriptions = client.subscriptions(&listed).await;
-    let types: BTreeMap<_, _> =
-        subscriptions.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
+    let types = subscriptions.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
     let offsets = client.offsets_of_groups(&types).await;
     let mut readers = Readers { gap, ..Readers::default() };
     for (id, subscription) in &subscriptions {

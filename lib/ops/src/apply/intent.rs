@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::Client;
 use kr_client::admin::{AclOperation, ConfigTarget};
 use kr_client::undo::QuotaBefore;
+use kr_maps::CollectMap;
 
 use super::batch::Batch;
 use super::{count_objects, replicas};
@@ -74,12 +75,12 @@ pub async fn of(
 /// Returns the topics that get partitions before they get another replication factor ([`ReplicaMoves::grown`]).
 fn grown(batches: &[Batch]) -> BTreeMap<String, (i32, usize)> {
     let early = || batches.iter().filter(|batch| !batch.follows_moves).flat_map(|batch| &batch.changes);
-    let factors: BTreeMap<String, usize> = early().filter_map(replicas::factor).collect();
+    let factors: BTreeMap<String, usize> = early().filter_map(replicas::factor).collect_map();
     let grown = early().filter_map(|change| match change {
         Change::SetPartitions { topic, before, .. } => Some((topic.clone(), (*before, *factors.get(topic)?))),
         _ => None,
     });
-    grown.collect()
+    grown.collect_map()
 }
 
 /// Returns the step of a batch whose changes contain all that the review needs.

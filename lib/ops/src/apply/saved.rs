@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::Client;
 use kr_kafka::configs::is_same_value;
 use kr_kafka::quota::QuotaValues;
+use kr_maps::CollectMap;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster_state::read_to_compare;
@@ -149,7 +150,7 @@ async fn topic_ids(client: &Client, changes: &[Change]) -> Result<BTreeMap<Strin
     let wanted = touched(changes).topics.unwrap_or_default();
     let names: Vec<&str> = wanted.keys().map(String::as_str).collect();
     let topics = if names.is_empty() { BTreeMap::new() } else { existing_topics(client, &names).await? };
-    Ok(topics.into_iter().filter_map(|(name, topic)| Some((name, topic.id?.to_string()))).collect())
+    Ok(topics.into_iter().filter_map(|(name, topic)| Some((name, topic.id?.to_string()))).collect_map())
 }
 
 /// Returns a manifest that lists the objects of the changes, so that exactly these are read.

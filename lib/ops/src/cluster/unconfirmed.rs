@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::versions::NodeVersions;
 use kr_client::{Client, ErrorClass, Route};
+use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
@@ -118,7 +119,7 @@ pub async fn versions(
             (id, answer)
         });
     }
-    asked.join_all().await.into_iter().collect()
+    asked.join_all().await.into_iter().collect_map()
 }
 
 /// Formats a timeout with a precision of a tenth of a second.

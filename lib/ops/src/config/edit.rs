@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget};
 use kr_client::{Client, Route};
+use kr_maps::CollectMap;
 use kr_wire::api::ApiKey;
 use tokio::time::Instant;
 
@@ -161,7 +162,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
     loop {
         let described = client.describe_all_configs(&targets, WITH_SYNONYMS).await.unwrap_or_default();
         let configs: BTreeMap<ConfigTarget, Vec<ConfigEntry>> =
-            described.into_iter().filter_map(|(target, configs)| Some((target, configs.ok()?))).collect();
+            described.into_iter().filter_map(|(target, configs)| Some((target, configs.ok()?))).collect_map();
         if configs.len() < targets.len() {
             observer.warn("the change was accepted, but the new values cannot be read back".to_owned());
             report.items.clone_from(&foreseen);

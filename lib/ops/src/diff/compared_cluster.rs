@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, Listing};
 use kr_client::{Client, Error, ErrorCode, Route};
+use kr_maps::CollectMap;
 
 use crate::config::entity::name_of;
 use crate::report::{Failure, hidden_failure, successes};
@@ -113,7 +114,7 @@ async fn topics(client: &Client, include_internal: bool) -> Result<SectionConten
         (topic.name, ObjectValues::from(facts))
     };
     Ok(SectionContent {
-        objects: topics.into_iter().map(object).collect(),
+        objects: topics.into_iter().map(object).collect_map(),
         gaps: hidden(client, Listing::Topics).await,
     })
 }
@@ -136,7 +137,7 @@ async fn configs(client: &Client, include_internal: bool) -> Result<SectionConte
         let fact = |config: ConfigEntry| {
             (config.name, ObjectValue { value: config.value, is_set: config.source == own })
         };
-        objects.insert(name_of(&target), configs.into_iter().filter(is_compared).map(fact).collect());
+        objects.insert(name_of(&target), configs.into_iter().filter(is_compared).map(fact).collect_map());
     }
     Ok(SectionContent { objects, gaps })
 }
@@ -155,9 +156,12 @@ async fn acls(client: &Client) -> Result<Objects, Error> {
 async fn quotas(client: &Client) -> Result<Objects, Error> {
     let quotas = client.list_quotas().await?;
     let object = |(entity, values): (kr_client::admin::QuotaEntity, BTreeMap<String, f64>)| {
-        (entity.to_string(), values.into_iter().map(|(key, value)| (key, ObjectValue::set(value))).collect())
+        (
+            entity.to_string(),
+            values.into_iter().map(|(key, value)| (key, ObjectValue::set(value))).collect_map(),
+        )
     };
-    Ok(quotas.into_iter().map(object).collect())
+    Ok(quotas.into_iter().map(object).collect_map())
 }
 
 async fn users(client: &Client) -> Result<Objects, Error> {
@@ -167,7 +171,7 @@ async fn users(client: &Client) -> Result<Objects, Error> {
         let fact = credentials.map(|credential| {
             (credential.mechanism.name().to_owned(), ObjectValue::set(credential.iterations))
         });
-        objects.insert(name, fact.collect());
+        objects.insert(name, fact.collect_map());
     }
     Ok(objects)
 }
@@ -178,9 +182,9 @@ async fn groups(client: &Client) -> Result<SectionContent, Error> {
     gaps.extend(failed.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error)));
     let object = |group: kr_client::admin::GroupListing| {
         let kind = group.group_type.map(|kind| ("type".to_owned(), ObjectValue::set(kind)));
-        (group.id, kind.into_iter().collect())
+        (group.id, kind.into_iter().collect_map())
     };
-    Ok(SectionContent { objects: groups.into_iter().map(object).collect(), gaps })
+    Ok(SectionContent { objects: groups.into_iter().map(object).collect_map(), gaps })
 }
 
 async fn features(client: &Client) -> Result<Objects, Error> {
@@ -189,7 +193,7 @@ async fn features(client: &Client) -> Result<Objects, Error> {
         let level = ("level".to_owned(), ObjectValue::set(feature.finalized?));
         Some((feature.name.clone(), ObjectValues::from([level])))
     };
-    Ok(versions.features.iter().filter_map(object).collect())
+    Ok(versions.features.iter().filter_map(object).collect_map())
 }
 
 /// Part of a cluster to compare.

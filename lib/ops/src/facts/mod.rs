@@ -18,6 +18,7 @@ use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
 use kr_health::{ConnectFacts, Data, Excused, Facts, History};
 use kr_kafka::profile::MetadataStore;
+use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep, timeout};
@@ -403,5 +404,5 @@ pub(crate) async fn eligible_replicas(
         return BTreeMap::new();
     }
     let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
-    eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect()
+    eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map()
 }

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 
 use kr_client::admin::{Positions, TotalLag};
 use kr_client::{Client, Error};
+use kr_maps::CollectMap;
 
 /// Number of partitions that are checked at once. It limits the traffic of each poll while a group has a backlog.
 const PARTITIONS_PER_STEP: usize = 16;
@@ -26,7 +27,7 @@ pub(crate) async fn clear_lag(client: &Client, positions: &mut Positions, below:
     let mut unreadable = None;
     let mut remaining_lag = 0_i64;
     for step in lagging.chunks(PARTITIONS_PER_STEP) {
-        let step: Positions = step.iter().cloned().collect();
+        let step: Positions = step.iter().cloned().collect_map();
         let mut has_records = kr_collect::has_unread_records(client, &step).await;
         for (partition, mut position) in step {
             match has_records.remove(&partition) {

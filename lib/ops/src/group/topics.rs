@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_wire::ids::PartitionId;
 
 use crate::error::OpsError;
@@ -64,7 +65,7 @@ pub async fn resolve(
         successes(client.describe_topics(&names).await?, &mut failures)
             .into_iter()
             .map(|(name, topic)| (name, topic.partitions.iter().map(|partition| partition.id).collect()))
-            .collect();
+            .collect_map();
 
     let mut partitions = BTreeSet::new();
     for choice in choices {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::acl::{Acl, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
+use kr_maps::CollectMap;
 use kr_text::escape::escape;
 use kr_text::yaml::{self, Layout};
 use serde_json::{Map, Value, json};
@@ -139,7 +140,7 @@ fn user((name, user): (&String, &User)) -> Value {
     let each = user.credentials.iter().filter_map(|(mechanism, count)| Some((mechanism.name(), (*count)?)));
     let iterations = match counts.first() {
         Some(common) if counts.len() == 1 => common.map(Value::from),
-        _ => Some(json!(each.collect::<BTreeMap<_, _>>())),
+        _ => Some(json!(each.collect_map())),
     };
     Value::Object(mapping([
         ("name", Some(json!(name))),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{Election, TopicPartition};
 use kr_client::cluster_view::Partition;
 use kr_client::{Client, ErrorCode};
+use kr_maps::CollectMap;
 
 use crate::report::Failure;
 
@@ -56,15 +57,14 @@ pub async fn leaders(
 ) -> BTreeMap<String, Option<i32>> {
     let mut names: Vec<&str> = partitions.iter().map(|topic_partition| &*topic_partition.topic).collect();
     names.dedup();
-    let topics: BTreeMap<_, _> =
-        client.describe_topics(&names).await.unwrap_or_default().into_iter().collect();
+    let topics = client.describe_topics(&names).await.unwrap_or_default().into_iter().collect_map();
     let leader = |topic_partition: &TopicPartition| {
         let partition =
             topics.get(&*topic_partition.topic)?.as_ref().ok()?.partition(topic_partition.partition)?;
         let leader = partition.leader.map(|node| node.0);
         Some((topic_partition.to_string(), leader))
     };
-    partitions.iter().filter_map(leader).collect()
+    partitions.iter().filter_map(leader).collect_map()
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use kr_client::admin::{LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, ErrorCode};
 use kr_health::partition::ReplicaRow;
+use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
@@ -22,13 +23,13 @@ pub async fn replicas(
     silent: &BTreeSet<NodeId>,
 ) -> Replicas {
     let topics_by_name: BTreeMap<&str, &Topic> =
-        topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
+        topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
     let metadata_of = |topic_partition: &TopicPartition| {
         topics_by_name.get(&*topic_partition.topic)?.partition(topic_partition.partition)
     };
 
     let fenced: BTreeMap<NodeId, Option<bool>> = match client.describe_cluster().await {
-        Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect(),
+        Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect_map(),
         Err(_) => BTreeMap::new(),
     };
     let listed = client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>();

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -41,7 +42,7 @@ impl Default for BrokerTotals {
 
 /// Returns the effect of the moves on each broker, in the order of their ids.
 pub fn broker_effects(plan_cluster: &PlanCluster, moves: &[Move]) -> Vec<BrokerEffect> {
-    let planned: BTreeMap<_, _> = moves.iter().map(|change| (&change.partition, &change.to)).collect();
+    let planned = moves.iter().map(|change| (&change.partition, &change.to)).collect_map();
     let mut before = BTreeMap::new();
     let mut after = BTreeMap::new();
     for (name, partition) in &plan_cluster.partitions {

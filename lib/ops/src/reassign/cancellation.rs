@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Client, Error, ErrorCode};
 use kr_collect::config_values;
+use kr_maps::CollectMap;
 
 use crate::error::OpsError;
 
@@ -17,7 +18,7 @@ pub async fn predict_failures(
 
     let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
     names.dedup();
-    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
+    let topics = client.describe_topics(&names).await?.into_iter().collect_map();
 
     // A cancellation removes the new replicas, so an orphan would be left without an in-sync replica.
     let is_orphan = |(name, moving): &(&TopicPartition, &Reassignment)| {

@@ -16,6 +16,7 @@ use kr_client::private_file::write_private;
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, ErrorClass};
 use kr_collect::config_values;
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
@@ -63,10 +64,10 @@ pub fn limits(moves: &[Move], rate: u64) -> Limits {
         followers.extend(change.adding().map(entry));
         brokers.extend(change.from.iter().copied().chain(change.adding()));
     }
-    let topics: BTreeMap<_, _> =
-        topics.into_iter().map(|(topic, lists)| (topic, lists.map(|list| list.join(",")))).collect();
+    let topics =
+        topics.into_iter().map(|(topic, lists)| (topic, lists.map(|list| list.join(",")))).collect_map();
     let brokers = brokers.into_iter().map(|broker| (broker, RATES.map(|key| (key, rate)).into()));
-    Limits { brokers: brokers.collect(), topics }
+    Limits { brokers: brokers.collect_map(), topics }
 }
 
 /// Adds `ours` to a list of replicas. `*` already includes them.
@@ -158,7 +159,7 @@ fn broker_throttle(
     rates: &BTreeMap<&'static str, u64>,
 ) -> ConfigsBefore {
     let before = overrides(target, entries, rates.keys().copied());
-    let after = rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect();
+    let after = rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect_map();
     resource(target, before, after)
 }
 
@@ -221,7 +222,7 @@ pub async fn renew(client: &Client, resources: &[ConfigsBefore], observer: &mut 
 }
 
 fn by_target(resources: Vec<ConfigsBefore>) -> BTreeMap<ConfigTarget, ConfigsBefore> {
-    resources.into_iter().map(|resource| (target(&resource), resource)).collect()
+    resources.into_iter().map(|resource| (target(&resource), resource)).collect_map()
 }
 
 /// Uses the original values stored by an interrupted run, if the current value is the throttle that it set.
@@ -366,7 +367,7 @@ fn overrides<'a>(
         let entry = entries.iter().find(|entry| entry.name == key && entry.source == target.own_source());
         (key.to_owned(), entry.and_then(|entry| entry.value.clone()))
     };
-    keys.into_iter().map(value).collect()
+    keys.into_iter().map(value).collect_map()
 }
 
 fn resource(

@@ -12,6 +12,7 @@ use kr_health::nodes::{Setting, Settings};
 use kr_kafka::configs::{MIN_ISR, normal_form};
 use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_kafka::rules::Rule;
+use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::config::key_change::KeyChange;
@@ -252,7 +253,7 @@ pub fn create_topic(facts: &mut Facts, new: &NewTopic, defaults: &Settings) {
         .configs
         .iter()
         .map(|(key, value)| (key.clone(), Setting { value: normal_form(key, value), is_own: true }));
-    facts.topic_configs.insert(new.name.clone(), inherited.into_iter().chain(own).collect());
+    facts.topic_configs.insert(new.name.clone(), inherited.into_iter().chain(own).collect_map());
     facts.topics.insert(
         index,
         Topic { name: new.name.clone(), id: None, is_internal: false, partitions: Vec::new() },

@@ -20,6 +20,7 @@ use kr_kafka::configs::MIN_ISR;
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
@@ -229,7 +230,7 @@ async fn read_unreachable(client: &Client, facts: &mut Facts) {
     let answers =
         optional(client, unconfirmed::versions(client, brokers, client.patience(BROKER_WAIT))).await;
     facts.unreachable =
-        answers.into_iter().filter_map(|(id, answer)| Some((id, answer.err()?.why))).collect();
+        answers.into_iter().filter_map(|(id, answer)| Some((id, answer.err()?.why))).collect_map();
 }
 
 /// Adds the fenced brokers if a new topic has more replicas than brokers run. The controller then uses them as well.
@@ -253,8 +254,10 @@ async fn optional<T: Default>(client: &Client, read: impl Future<Output = T>) ->
 async fn read_broker_configs(client: &Client, facts: &mut Facts) {
     let brokers: Vec<_> = facts.in_service().map(|broker| ConfigTarget::Broker(broker.id)).collect();
     let (configs, _) = optional(client, kr_collect::configs(client, &brokers, None)).await;
-    facts.nodes.configs =
-        configs.into_iter().filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings))).collect();
+    facts.nodes.configs = configs
+        .into_iter()
+        .filter_map(|(id, settings)| Some((NodeId(id.parse().ok()?), settings)))
+        .collect_map();
 }
 
 /// Reads the defaults that new topics depend on.
@@ -301,7 +304,7 @@ async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<St
     };
     let count =
         |topic: &Topic| measure::all_partitions([topic]).into_iter().map(count_expiring).sum::<Option<i64>>();
-    topics.values().filter_map(|topic| Some((topic.name.clone(), count(topic)?))).collect()
+    topics.values().filter_map(|topic| Some((topic.name.clone(), count(topic)?))).collect_map()
 }
 
 /// Returns the time before which records expire, for each topic whose `retention.ms` may become shorter.

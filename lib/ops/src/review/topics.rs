@@ -6,6 +6,7 @@ use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
+use kr_maps::CollectMap;
 use kr_text::count::counted;
 
 use super::predict;
@@ -102,7 +103,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
 /// Describes the deletion of the oldest records of partitions. Warns of each group that has not read them all.
 pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     let by_partition: BTreeMap<&TopicPartition, &Trim> =
-        trims.iter().map(|trim| (&trim.partition, trim)).collect();
+        trims.iter().map(|trim| (&trim.partition, trim)).collect_map();
     let unread_warning = |reader: &Reader| {
         let unread_by_partition = reader.consumed.iter().filter_map(|(partition, committed)| {
             let trim = by_partition.get(partition)?;

@@ -9,6 +9,7 @@ use kr_client::cluster_view::Topic;
 use kr_client::{Client, ErrorCode};
 use kr_kafka::configs::is_same_value;
 use kr_kafka::scram::ScramMechanism;
+use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep};
 
@@ -65,7 +66,8 @@ async fn grown(
     let increases: Vec<_> =
         increases.iter().filter(|more| rejected.contains(&Target::Topic(more.topic.clone()))).collect();
     let found =
-        read_topics(client, increases.iter().map(|more| (more.topic.as_str(), more.after)).collect()).await;
+        read_topics(client, increases.iter().map(|more| (more.topic.as_str(), more.after)).collect_map())
+            .await;
 
     let as_wanted = increases.into_iter().filter(|more| {
         found.get(&more.topic).is_some_and(|topic| {
@@ -79,7 +81,7 @@ async fn grown(
 async fn created(client: &Client, topics: &[NewTopic], rejected: &BTreeSet<Target>) -> BTreeSet<Target> {
     let mut topics: Vec<_> =
         topics.iter().filter(|new| rejected.contains(&Target::Topic(new.name.clone()))).collect();
-    let found = read_topics(client, topics.iter().map(|new| (new.name.as_str(), 1)).collect()).await;
+    let found = read_topics(client, topics.iter().map(|new| (new.name.as_str(), 1)).collect_map()).await;
     topics.retain(|new| found.get(&new.name).is_some_and(|topic| has_layout(topic, new)));
 
     let configured = topics.iter().filter(|new| !new.configs.is_empty());
@@ -101,7 +103,7 @@ async fn read_topics(client: &Client, least: BTreeMap<&str, usize>) -> BTreeMap<
     loop {
         let described = client.describe_topics(&names).await.unwrap_or_default();
         let found: BTreeMap<String, Topic> =
-            described.into_iter().filter_map(|(name, topic)| Some((name, topic.ok()?))).collect();
+            described.into_iter().filter_map(|(name, topic)| Some((name, topic.ok()?))).collect_map();
 
         let is_shown = least
             .iter()

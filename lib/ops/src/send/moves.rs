@@ -8,6 +8,7 @@ use kr_client::cluster_view::Partition;
 use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, Error, ErrorCode};
 use kr_health::Replication;
+use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
@@ -138,12 +139,12 @@ impl PlanExecution<'_> {
         let changes_replicas = |change: &&Move| change.from != change.to;
         let obstructed =
             started.iter().copied().filter(changes_replicas).filter(|change| is_obstructed(change));
-        let cancellations = obstructed.map(|change| (change.partition.clone(), None)).collect();
+        let cancellations = obstructed.map(|change| (change.partition.clone(), None)).collect_map();
         self.alter_reassignments(&cancellations, &mut started, report).await?;
 
         let remaining = started.iter().copied().filter(changes_replicas);
         let reassignments =
-            remaining.map(|change| (change.partition.clone(), Some(change.to.clone()))).collect();
+            remaining.map(|change| (change.partition.clone(), Some(change.to.clone()))).collect_map();
         self.alter_reassignments(&reassignments, &mut started, report).await?;
 
         let unmoved = self.start_directory_moves(&started, report).await?;
@@ -244,8 +245,10 @@ impl PlanExecution<'_> {
         wave: &[&Move],
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let sent: BTreeMap<&TopicPartition, &RequestedReplicas> =
-            wave.iter().filter_map(|change| self.step.requested.get_key_value(&change.partition)).collect();
+        let sent: BTreeMap<&TopicPartition, &RequestedReplicas> = wave
+            .iter()
+            .filter_map(|change| self.step.requested.get_key_value(&change.partition))
+            .collect_map();
         let brokers: BTreeSet<NodeId> =
             sent.values().flat_map(|wanted| wanted.directories.keys().copied()).collect();
         if brokers.is_empty() {
@@ -329,7 +332,7 @@ impl PlanExecution<'_> {
         names.dedup();
         let deadline = Instant::now() + self.client.options().lengthened(SHOWN_WITHIN);
         loop {
-            let topics: BTreeMap<_, _> = self.client.describe_topics(&names).await?.into_iter().collect();
+            let topics = self.client.describe_topics(&names).await?.into_iter().collect_map();
             let replicas = |change: &&Move| {
                 let topic = topics.get(&*change.partition.topic)?.as_ref().ok()?;
                 Some(topic.partition(change.partition.partition)?.replicas.clone())

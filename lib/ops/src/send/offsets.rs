@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{GroupType, NewOffset, TopicPartition};
 use kr_client::safety::Operation;
 use kr_client::{Client, Error, ErrorCode};
+use kr_maps::CollectMap;
 
 use super::{Sent, Target, undo};
 use crate::change::GroupOffsets;
@@ -49,13 +50,16 @@ pub async fn send(client: &Client, groups: &[GroupOffsets], sent: &mut Sent, obs
 /// Commits the new offsets of a group, and reads them back. An accepted offset that is not found then counts as a failure.
 async fn commit(client: &Client, group: &GroupOffsets, sent: &mut Sent) -> Result<(), Error> {
     let id = &group.group;
-    let wanted: BTreeMap<TopicPartition, NewOffset> =
-        group.offsets.iter().filter_map(|edit| Some((edit.partition.clone(), edit.after.clone()?))).collect();
+    let wanted: BTreeMap<TopicPartition, NewOffset> = group
+        .offsets
+        .iter()
+        .filter_map(|edit| Some((edit.partition.clone(), edit.after.clone()?)))
+        .collect_map();
     let results = match group.group_type {
         _ if wanted.is_empty() => return Ok(()),
         GroupType::Share => {
             client
-                .set_share_offsets(id, &wanted.iter().map(|(at, new)| (at.clone(), new.offset)).collect())
+                .set_share_offsets(id, &wanted.iter().map(|(at, new)| (at.clone(), new.offset)).collect_map())
                 .await?
         }
         _ => client.set_group_offsets(id, &wanted).await?,
@@ -104,7 +108,7 @@ async fn delete(client: &Client, group: &GroupOffsets, sent: &mut Sent) {
         GroupType::Share => client
             .delete_share_offsets(id, &Vec::from_iter(topics))
             .await
-            .map(|all| all.into_iter().collect::<BTreeMap<_, _>>()),
+            .map(|all| all.into_iter().collect_map()),
         _ => match client.delete_group_offsets(id, &partitions).await {
             Ok(results) => return sent.record(results, target),
             Err(error) => Err(error),

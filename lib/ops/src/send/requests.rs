@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 
 use kr_client::admin::{CredentialChange, NewPartitions, QuotaEdits, QuotaEntity};
 use kr_client::{Client, Error};
+use kr_maps::CollectMap;
 use kr_wire::ids::Offset;
 
 use super::moves::PlanExecution;
@@ -35,9 +36,9 @@ pub async fn send(
         Change::TrimPartitions(trims) => {
             let starts = trims.iter().map(|trim| (trim.partition.clone(), Some(Offset(trim.new_start))));
             sent.starts = sent
-                .values(client.delete_records(&starts.collect()).await, Target::Partition)
+                .values(client.delete_records(&starts.collect_map()).await, Target::Partition)
                 .into_iter()
-                .collect();
+                .collect_map();
         }
         Change::DeleteTopics(topics) => {
             let names: Vec<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
@@ -47,7 +48,7 @@ pub async fn send(
             move_replicas(PlanExecution { client, step, environment: &options.moves }, sent, observer).await?
         }
         Change::CancelMoves(under_way) => {
-            let wanted: BTreeMap<_, _> = under_way.keys().map(|name| (name.clone(), None)).collect();
+            let wanted = under_way.keys().map(|name| (name.clone(), None)).collect_map();
             sent.record(client.alter_reassignments(&wanted).await?, Target::Partition);
         }
         Change::MoveDirectories(moves) => move_directories(client, moves, sent).await,
@@ -205,8 +206,8 @@ async fn move_replicas(
     let report = execution.carry_out(observer).await?;
     let done: BTreeSet<_> = report.items.iter().map(|one| &one.partition).collect();
     let left = execution.step.moves.iter().filter(|one| !done.contains(&one.partition));
-    let left: BTreeMap<_, _> =
-        left.map(|one| (one.partition.to_string(), Target::Partition(one.partition.clone()))).collect();
+    let left =
+        left.map(|one| (one.partition.to_string(), Target::Partition(one.partition.clone()))).collect_map();
     for failure in report.failures {
         sent.failures.push((
             left.get(&failure.target).cloned().unwrap_or(Target::Named(failure.target.clone())),
@@ -227,7 +228,7 @@ async fn move_directories(client: &Client, moves: &[DirectoryMove], sent: &mut S
             .iter()
             .filter(|one| one.broker == broker)
             .map(|one| (one.partition.clone(), one.to.clone()));
-        match client.move_replicas(broker, &wanted.collect()).await {
+        match client.move_replicas(broker, &wanted.collect_map()).await {
             Ok(results) => {
                 for (name, result) in results {
                     sent.record([(format!("{name} on broker {broker}"), result)], |_| {

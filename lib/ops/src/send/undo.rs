@@ -9,6 +9,7 @@ use kr_client::admin::{
 use kr_client::undo::{AclEntry, ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::secrets::HIDDEN;
+use kr_maps::CollectMap;
 
 use super::{Sent, Target};
 use crate::change::{Change, DeletedGroup, GroupOffsets, NewCredential};
@@ -45,7 +46,7 @@ pub fn of(
         Change::CreateTopics(topics) => {
             let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
             let names = topics.iter().map(|topic| topic.name.clone()).filter(has_topic);
-            let topics = names.map(|name| (name.clone(), id(&name))).collect();
+            let topics = names.map(|name| (name.clone(), id(&name))).collect_map();
             UndoData::DeleteTopics { topics, written: BTreeMap::new() }
         }
         Change::DeleteTopics(_) => UndoData::CreateTopics {
@@ -53,7 +54,7 @@ pub fn of(
         },
         Change::AddPartitions(increases) => {
             let made = increases.iter().filter(|more| has_topic(&more.topic));
-            let partitions: BTreeMap<_, _> = made.map(|more| (more.topic.clone(), more.before)).collect();
+            let partitions = made.map(|more| (more.topic.clone(), more.before)).collect_map();
             UndoData::Irreversible { partitions, secrets: Vec::new() }
         }
         Change::SetConfigs(changes, _) => return Some(of_configs(changes, is_changed)),

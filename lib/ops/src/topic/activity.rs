@@ -11,6 +11,7 @@ use kr_client::admin::{ConfigTarget, FoundOffset, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error};
 use kr_collect::config_values;
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 
 use super::connectors::Workers;
@@ -80,7 +81,7 @@ async fn last_writes(client: &Client, topics: &[&Topic]) -> BTreeMap<String, Las
     let partitions = measure::all_partitions(topics.iter().copied());
     let (ends, newest) =
         tokio::join!(Ends::of(client, &partitions), lookups(client, &partitions, OffsetSpec::MaxTimestamp));
-    topics.iter().map(|topic| (topic.name.clone(), last_write(topic, &ends, &newest))).collect()
+    topics.iter().map(|topic| (topic.name.clone(), last_write(topic, &ends, &newest))).collect_map()
 }
 
 type Lookups = BTreeMap<TopicPartition, Result<FoundOffset, Error>>;

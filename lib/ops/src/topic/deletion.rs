@@ -4,6 +4,7 @@ use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::TopicBefore;
+use kr_maps::CollectMap;
 
 use super::lookup::is_unknown;
 
@@ -24,7 +25,7 @@ pub async fn definitions(client: &Client, topics: &[Topic]) -> Option<Vec<TopicB
         before.push(TopicBefore {
             name: topic.name.clone(),
             replicas: replicas.collect(),
-            configs: own.filter_map(|config| Some((config.name, config.value?))).collect(),
+            configs: own.filter_map(|config| Some((config.name, config.value?))).collect_map(),
         });
     }
     Some(before)

@@ -12,6 +12,7 @@ use kr_client::cluster_view::{Partition, Topic};
 use kr_collect::config_values;
 use kr_health::MinIsr;
 use kr_kafka::configs::MIN_ISR;
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -48,7 +49,7 @@ pub async fn offsets(client: &Client, partitions: &[TopicPartition], at: OffsetS
     let known = |(partition, found): (TopicPartition, Result<FoundOffset, kr_client::Error>)| {
         Some((partition, found.ok()?.offset?))
     };
-    found.into_iter().filter_map(known).collect()
+    found.into_iter().filter_map(known).collect_map()
 }
 
 /// Start and end offsets of partitions.
@@ -157,7 +158,7 @@ pub async fn min_isr_by_name<'a>(
     let known = |(name, values): (String, BTreeMap<String, String>)| {
         Some((name, MinIsr::new(values.get(MIN_ISR)?.parse().ok()?, profile)))
     };
-    config_values(client, targets.into_iter(), &[MIN_ISR]).await.into_iter().filter_map(known).collect()
+    config_values(client, targets.into_iter(), &[MIN_ISR]).await.into_iter().filter_map(known).collect_map()
 }
 
 /// Returns the effective value of a numeric config on one of the brokers, if it can be read.

@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::admin::{Listing, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
+use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::local_time::show_age;
 use kr_text::size::human_bytes;
@@ -133,7 +134,7 @@ pub async fn usage_of_topics(
         };
         (topic.name.clone(), usage)
     };
-    topics.iter().map(usage_of).collect()
+    topics.iter().map(usage_of).collect_map()
 }
 
 /// Returns the groups that are known to read these topics, and true if there are no others. Groups that are hidden from

@@ -8,6 +8,7 @@ use std::time::Duration;
 use kr_client::admin::{ActiveProducer, Listing};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error};
+use kr_maps::CollectMap;
 
 use super::connectors::{ConnectorTopics, Workers};
 use super::measure::all_partitions;
@@ -88,7 +89,10 @@ pub(super) async fn only_groups(client: &Client, topics: &[&Topic]) -> Result<To
 
     let failures = failed.iter().map(|(target, error)| Failure::of(target, error));
     Ok(TopicUsers {
-        groups: groups_by_topic(&readers).into_iter().map(|(topic, ids)| (topic.to_owned(), ids)).collect(),
+        groups: groups_by_topic(&readers)
+            .into_iter()
+            .map(|(topic, ids)| (topic.to_owned(), ids))
+            .collect_map(),
         unknown_groups: failures.chain(hidden.as_ref().map(hidden_failure)).collect(),
         only_hides_groups: failed.is_empty() && hidden.is_some(),
         ..TopicUsers::default()

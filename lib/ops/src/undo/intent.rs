@@ -1,6 +1,6 @@
 //! Describes an undo as the steps of an [`Intent`], so that it gets the review of all changes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kr_client::Client;
 use kr_client::admin::{Acl, CommittedOffset, ConfigTarget, GroupType, NewOffset};
@@ -8,6 +8,7 @@ use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::{AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, UndoData};
 use kr_kafka::scram::ScramMechanism;
+use kr_maps::CollectMap;
 use kr_text::local_time::show_rfc3339;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
@@ -161,7 +162,7 @@ async fn moves_back(
     observer: &mut dyn Observer,
 ) -> Result<Change, OpsError> {
     let previous = |partition: &ReplicasBefore| (name(partition), nodes(&partition.before).into());
-    let wanted: BTreeMap<_, _> = partitions.iter().map(previous).collect();
+    let wanted = partitions.iter().map(previous).collect_map();
     let plan_cluster = describe_cluster(client, observer).await?;
     requested::check(&wanted, &plan_cluster)?;
     let under_way = client.list_reassignments(None).await?;

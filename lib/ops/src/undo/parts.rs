@@ -3,10 +3,11 @@
 //! The journal has each part before it is sent. So a part may not have been made, or may already be undone by an earlier
 //! attempt. Values that are as they were before the change are no conflict.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kr_client::Client;
 use kr_client::undo::UndoData;
+use kr_maps::CollectMap;
 
 use super::undo_plan::{UndoPlan, offsets_of};
 use super::value::RestoredValue;
@@ -66,7 +67,7 @@ pub fn values(parts: &[(UndoData, UndoPlan)]) -> Vec<RestoredValue> {
 
 /// Returns the values that were restored, and names the failures like them.
 pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<RestoredValue> {
-    let groups: BTreeMap<_, _> = parts.iter().flat_map(|(part, _)| offsets_of(part)).collect();
+    let groups = parts.iter().flat_map(|(part, _)| offsets_of(part)).collect_map();
     for (target, failure) in &mut sent.failures {
         match target {
             Target::Topic(name) => failure.target = format!("topic \"{name}\""),

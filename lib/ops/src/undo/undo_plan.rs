@@ -6,6 +6,7 @@ use kr_client::Client;
 use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
 use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
+use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
@@ -35,7 +36,7 @@ pub fn offsets_of(undo: &UndoData) -> OffsetsByGroup<'_> {
     match undo {
         UndoData::GroupOffsets { group, offsets } => [(group.as_str(), offsets.as_slice())].into(),
         UndoData::OffsetsOfGroups { groups } => {
-            groups.iter().map(|(group, offsets)| (group.as_str(), offsets.as_slice())).collect()
+            groups.iter().map(|(group, offsets)| (group.as_str(), offsets.as_slice())).collect_map()
         }
         _ => OffsetsByGroup::new(),
     }

@@ -22,6 +22,7 @@ use std::collections::BTreeMap;
 
 use kr_client::options::Secret;
 use kr_kafka::properties::{Properties, has_placeholder};
+use kr_maps::CollectMap;
 use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::config::{ConfigOptions, Files, Voter, files};
 use kr_migrate::model::{BrokerNode, Model};
@@ -87,7 +88,7 @@ impl StandIns {
     pub(crate) fn of_new_cluster(brokers: &[i32], layout: &mut Layout) -> Result<Self, Error> {
         let registration = || Ok(BrokerNode { version: 5, endpoints: Vec::new(), rack: None });
         let model = Model {
-            brokers: brokers.iter().map(|id| (id.to_string(), registration())).collect(),
+            brokers: brokers.iter().map(|id| (id.to_string(), registration())).collect_map(),
             ..Model::default()
         };
         let tree = Tree::default();
@@ -208,7 +209,7 @@ impl DynamicConfigs {
 /// `password.encoder.secret` is not available gets the `generated` one.
 fn read_dynamic_configs(original: &Original<'_>, nodes: &mut [Node], generated: &str) -> DynamicConfigs {
     let secrets: BTreeMap<i32, EncoderSecrets> =
-        nodes.iter_mut().map(|node| (node.id, encoder_secrets(node, original, generated))).collect();
+        nodes.iter_mut().map(|node| (node.id, encoder_secrets(node, original, generated))).collect_map();
 
     let mut stored = BTreeMap::new();
     let mut without_file = Vec::new();

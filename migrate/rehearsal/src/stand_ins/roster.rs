@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::properties::Properties;
+use kr_maps::CollectMap;
 use kr_migrate::config::Voter;
 use kr_migrate::config::effective::broker_id;
 use kr_migrate::model::{Config, Model};
@@ -144,7 +145,7 @@ fn controller_ids(voters: &[Voter], planned: &FilesById<'_>, taken: &BTreeSet<i3
 /// Returns the settings of a file with its placeholders resolved. Comments are left out: they can contain addresses.
 fn layer(file: &Properties) -> Layer {
     let values = file.entries().filter_map(|(key, _)| Some((key.to_owned(), file.get(key)?.to_owned())));
-    Layer { source: file.name.clone(), values: values.collect(), ..Layer::default() }
+    Layer { source: file.name.clone(), values: values.collect_map(), ..Layer::default() }
 }
 
 fn minimal_settings(brokers: usize) -> Config {
@@ -159,5 +160,5 @@ fn minimal_settings(brokers: usize) -> Config {
         ("transaction.state.log.replication.factor", &replicas),
         ("log.cleaner.enable", "false"),
     ];
-    settings.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+    settings.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect_map()
 }

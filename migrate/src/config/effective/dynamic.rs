@@ -3,6 +3,7 @@
 use kr_client::options::Secret;
 use kr_kafka::configs::Update;
 use kr_kafka::properties::{Properties, has_placeholder, keys};
+use kr_maps::CollectMap;
 
 use crate::model::{Config, DEFAULT_ENTITY, Model};
 use crate::password::{decode, is_password};
@@ -31,7 +32,7 @@ impl DynamicConfig {
             let entries = model.configs.brokers.get(name).into_iter().flatten().flatten();
             let used =
                 entries.filter(|(key, value)| ignored_reason(key, value, name == DEFAULT_ENTITY).is_none());
-            used.map(|(key, value)| (key.clone(), decrypted(key, value, secrets))).collect()
+            used.map(|(key, value)| (key.clone(), decrypted(key, value, secrets))).collect_map()
         };
         Self { defaults: read(DEFAULT_ENTITY), own: id.map(|id| read(&id.to_string())).unwrap_or_default() }
     }

@@ -14,6 +14,8 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
+use kr_maps::CollectMap;
+
 use crate::source::jute::{JuteError, JuteReader};
 use crate::tree::{Acl, Stat, Tree, TreeError};
 
@@ -56,10 +58,9 @@ impl Snapshot {
                 return Err(SnapshotError::Invalid(why.to_owned()));
             }
         };
-        let sessions: BTreeMap<_, _> =
-            reader.vector(|reader| Ok((reader.i64()?, reader.i32()?)))?.into_iter().collect();
+        let sessions = reader.vector(|reader| Ok((reader.i64()?, reader.i32()?)))?.into_iter().collect_map();
         let mut acls: BTreeMap<i64, Vec<Acl>> =
-            reader.vector(|reader| Ok((reader.i64()?, reader.acl()?)))?.into_iter().collect();
+            reader.vector(|reader| Ok((reader.i64()?, reader.acl()?)))?.into_iter().collect_map();
         acls.entry(OPEN_ACL).or_insert_with(Acl::open);
         let mut tree = Tree::default();
         loop {

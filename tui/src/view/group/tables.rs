@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use kr_client::admin::{TopicPartition, TotalLag};
 use kr_health::{Since, is_rebalancing};
+use kr_maps::CollectMap;
 use kr_monitor::format;
 use kr_monitor::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
 use kr_monitor::state::{GroupTrack, lag};
@@ -199,7 +200,7 @@ fn offset_of<'a>(track: &'a GroupTrack, partition: &TopicPartition) -> Option<&'
 fn unreported(track: &GroupTrack) -> Vec<PartitionReport> {
     let detail = &track.latest.value;
     let mut owners: BTreeMap<&TopicPartition, Vec<ReportedOwner>> =
-        detail.offsets.iter().flatten().map(|offset| (&offset.topic_partition, Vec::new())).collect();
+        detail.offsets.iter().flatten().map(|offset| (&offset.topic_partition, Vec::new())).collect_map();
     for (member, assigned) in detail.members.iter().map(|member| &member.assigned).enumerate() {
         let owner = ReportedOwner { member, since: Since::default(), is_former: false };
         assigned.iter().for_each(|partition| owners.entry(partition).or_default().push(owner));

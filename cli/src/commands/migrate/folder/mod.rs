@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use kr_kafka::finding::Symptom;
 use kr_kafka::properties::Properties;
+use kr_maps::CollectMap;
 use kr_migrate::compose::override_path;
 use kr_migrate::config::Stage;
 use kr_migrate::config::effective::broker_id;
@@ -93,7 +94,7 @@ impl OpenFolder {
             let source = self.sources.iter().find(|source| broker_id(source, model) == file.node_id());
             (file.name.clone(), source.map(|source| source.name.clone()))
         };
-        files.map(origin).collect()
+        files.map(origin).collect_map()
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_migrate::checks::Verdict;
 use kr_migrate::timeline;
 use kr_rehearsal::Isolation;
@@ -89,8 +90,8 @@ impl From<StepReport> for Step {
             harmless: log_errors
                 .iter()
                 .filter_map(|error| Some((error.message.clone(), error.harmless?)))
-                .collect(),
-            log_errors: log_errors.into_iter().map(|error| (error.message, error.count)).collect(),
+                .collect_map(),
+            log_errors: log_errors.into_iter().map(|error| (error.message, error.count)).collect_map(),
         }
     }
 }

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{ConfigTarget, OffsetSpec, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_collect::config_values;
+use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed::{self, UnconfirmedState};
 use kr_ops::topic::measure::{Ends, ReplicaBytes};
 use kr_text::size::human_bytes;
@@ -225,7 +226,7 @@ fn left_out(rows: &[PartitionVerifyRow]) -> Vec<Failure> {
 async fn cleanup_policies(client: &Client, topics: &[Topic]) -> BTreeMap<String, String> {
     let targets = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
     let configs = config_values(client, targets, &["cleanup.policy"]).await.into_iter();
-    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect()
+    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect_map()
 }
 
 /// Comparison of a partition.

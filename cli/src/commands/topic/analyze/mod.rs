@@ -13,6 +13,7 @@ use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Consumer, ConsumerOptions, ErrorClass, ReadEvent, ReadPlan, StartAt, StopBefore};
+use kr_maps::CollectMap;
 use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::analysis::{Analysis, sample_sizes};
@@ -153,7 +154,7 @@ async fn measure_partitions(
             ..PartitionFigures::default()
         }
     };
-    partitions.iter().map(|partition| (partition.clone(), figures(partition))).collect()
+    partitions.iter().map(|partition| (partition.clone(), figures(partition))).collect_map()
 }
 
 /// Returns the part of each partition that belongs to the sample, and the number of their offsets.

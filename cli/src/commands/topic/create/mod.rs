@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
+use kr_maps::CollectMap;
 use kr_ops::send::Target;
 use kr_ops::topic_creation;
 
@@ -124,7 +125,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 /// Returns the topics described by the options, another topic or a file.
 async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<NewTopic>, CliError> {
     refuse_conflicts(&args.configs)?;
-    let own: BTreeMap<String, String> = args.configs.iter().cloned().collect();
+    let own: BTreeMap<String, String> = args.configs.iter().cloned().collect_map();
     if let Some(file) = &args.from_file {
         if !args.names.is_empty() {
             return Err(CliError::usage("use either topic names or --file"));

@@ -11,6 +11,7 @@ use kr_client::admin::{
     Reassignments, ResourceType, TopicPartition,
 };
 use kr_client::cluster_view::{Partition, Topic};
+use kr_maps::CollectMap;
 use kr_ops::topic::measure::{self, Ends};
 
 use super::config::ConfigRow;
@@ -206,7 +207,7 @@ impl Facts {
                 _ => None,
             };
             let described = client.describe_all_configs(&targets, detail).await?;
-            facts.configs = Some(described.into_iter().filter_map(by_topic_name).collect());
+            facts.configs = Some(described.into_iter().filter_map(by_topic_name).collect_map());
         }
 
         if args.wants(Section::Groups) {
@@ -215,7 +216,7 @@ impl Facts {
 
         if args.wants(Section::Producers) {
             let mut by_topic: BTreeMap<String, Vec<ProducerRow>> =
-                topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect();
+                topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect_map();
             let partitions: BTreeSet<_> = partitions.into_iter().collect();
             for row in producer::rows(client, &partitions, None, failures).await {
                 by_topic.entry(row.topic.clone()).or_default().push(row);

@@ -12,6 +12,7 @@ use kr_client::admin::{ConfigTarget, OffsetSpec, TopicPartition, list_items};
 use kr_client::cluster_view::Topic;
 use kr_client::{Error, ErrorCode};
 use kr_collect::config_values;
+use kr_maps::CollectMap;
 use kr_ops::change::Trim;
 use kr_ops::topic::measure::{self, Ends};
 use kr_ops::topic::partition_set::PartitionSet;
@@ -145,7 +146,7 @@ async fn targets(
 
     failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
-    Ok(partitions.into_iter().map(|partition| (partition, target)).collect())
+    Ok(partitions.into_iter().map(|partition| (partition, target)).collect_map())
 }
 
 /// Reads the partitions and positions in a file. Topics that cannot be described are left out, and added to `failures`.

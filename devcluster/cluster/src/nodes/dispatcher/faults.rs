@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use kr_maps::CollectMap;
 use kr_node::{Level, Source};
 use kr_server::{Clock, DiskDefect};
 use kr_wire::ids::NodeId;
@@ -226,7 +227,8 @@ impl Dispatcher {
         let ledger = &self.faults.ledger;
         handle.cut_off(ledger.cut_off(node).into_iter().flat_map(ports).collect());
         let delays = ledger.delays(node).into_iter();
-        handle
-            .slow_down(delays.flat_map(|(peer, delay)| ports(peer).map(move |port| (port, delay))).collect());
+        handle.slow_down(
+            delays.flat_map(|(peer, delay)| ports(peer).map(move |port| (port, delay))).collect_map(),
+        );
     }
 }

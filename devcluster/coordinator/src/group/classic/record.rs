@@ -1,11 +1,12 @@
 //! Record of a classic group, which holds the state that survives a change of the coordinator. Kafka:
 //! `GroupMetadataValue`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_maps::CollectMap;
 use kr_wire::group_records::{ClassicMember, GroupKey, GroupMetadataValue, GroupRecord, KeyValue};
 
 use super::{ClassicGroup, Member, Phase, Protocol, Unsynced, Waiting};
@@ -21,17 +22,17 @@ impl ClassicGroup {
             true => Phase::Empty,
             false => Phase::Stable { unsynced: Unsynced(BTreeSet::new()) },
         };
-        let static_members: BTreeMap<_, _> = members
+        let static_members = members
             .iter()
             .filter_map(|member| Some((member.instance_id.clone()?, member.id.clone())))
-            .collect();
+            .collect_map();
         let mut group = Self {
             id,
             generation: recorded.generation,
             protocol_type: Some(recorded.protocol_type).filter(|name| !name.is_empty()),
             protocol,
             leader: recorded.leader.map(Arc::from),
-            members: members.into_iter().map(|member| (member.id.clone(), member)).collect(),
+            members: members.into_iter().map(|member| (member.id.clone(), member)).collect_map(),
             static_members,
             pending: BTreeSet::new(),
             phase,

@@ -2,6 +2,7 @@
 //! `ConsumerProtocolSubscription`, `ConsumerProtocolAssignment`.
 
 use bytes::Bytes;
+use kr_maps::CollectMap;
 use kr_wire::ids::PartitionId;
 use kr_wire::primitives::{Decoded, Reader, Writer};
 
@@ -86,7 +87,7 @@ pub(crate) fn by_id(topics: &[TopicPartitions], cluster: &ClusterMetadata) -> Pa
         let partitions = partitions.iter().copied().map(PartitionId).collect();
         Some((cluster.topic(name)?.id, partitions))
     };
-    topics.iter().filter_map(topic).collect()
+    topics.iter().filter_map(topic).collect_map()
 }
 
 fn read_partitions(reader: &mut Reader<'_>) -> Decoded<Vec<TopicPartitions>> {

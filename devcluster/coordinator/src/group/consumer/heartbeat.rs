@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::StrBytes;
 use kr_wire::messages::consumer_group_heartbeat_response::{Assignment as SentAssignment, TopicPartitions};
@@ -64,7 +65,7 @@ fn owned_partitions(request: &ConsumerGroupHeartbeatRequest) -> Option<Partition
         request.topic_partitions.as_ref()?.iter().map(|topic| {
             (TopicId(topic.topic_id), topic.partitions.iter().copied().map(PartitionId).collect())
         });
-    Some(topics.collect())
+    Some(topics.collect_map())
 }
 
 /// Returns true if a request has all fields. A client sends them again after an error, so it may have missed its

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::group_records::{
     AssignedPartitions, ClassicProtocol, ConsumerGroupCurrentMemberAssignmentValue,
     TargetAssignmentMemberValue, TopicPartitions,
@@ -67,9 +68,9 @@ fn restored(topics: &[AssignedPartitions], member_epoch: i32) -> Assignment {
         let epochs = topic.assignment_epochs.as_deref().unwrap_or_default();
         let epoch = |at: usize| epochs.get(at).copied().unwrap_or(member_epoch);
         let partitions = topic.partitions.iter().enumerate().map(|(at, partition)| (*partition, epoch(at)));
-        (topic.topic_id, partitions.collect())
+        (topic.topic_id, partitions.collect_map())
     };
-    topics.iter().map(topic).collect()
+    topics.iter().map(topic).collect_map()
 }
 
 fn recorded(assignment: &Assignment) -> Vec<AssignedPartitions> {
@@ -83,15 +84,15 @@ fn recorded(assignment: &Assignment) -> Vec<AssignedPartitions> {
 
 /// Removes the epochs from an assignment.
 pub(crate) fn without_epochs(assignment: &Assignment) -> Partitions {
-    assignment.iter().map(|(topic, partitions)| (*topic, partitions.keys().copied().collect())).collect()
+    assignment.iter().map(|(topic, partitions)| (*topic, partitions.keys().copied().collect())).collect_map()
 }
 
 /// Converts partitions to an assignment with the same epoch for all of them.
 pub(crate) fn with_epoch(partitions: &Partitions, epoch: i32) -> Assignment {
     let topic = |(topic, partitions): (&TopicId, &BTreeSet<PartitionId>)| {
-        (*topic, partitions.iter().map(|partition| (*partition, epoch)).collect())
+        (*topic, partitions.iter().map(|partition| (*partition, epoch)).collect_map())
     };
-    partitions.iter().map(topic).collect()
+    partitions.iter().map(topic).collect_map()
 }
 
 /// Builds the record of a target assignment.
@@ -106,5 +107,5 @@ pub(crate) fn target_record(target: &Partitions) -> TargetAssignmentMemberValue 
 /// Restores a target assignment from its record.
 pub(crate) fn restored_target(value: &TargetAssignmentMemberValue) -> Partitions {
     let topics = value.topic_partitions.iter();
-    topics.map(|topic| (topic.topic_id, topic.partitions.iter().copied().collect())).collect()
+    topics.map(|topic| (topic.topic_id, topic.partitions.iter().copied().collect())).collect_map()
 }

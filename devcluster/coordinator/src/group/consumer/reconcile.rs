@@ -13,6 +13,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
 
@@ -125,11 +126,11 @@ impl Reconciliation<'_> {
 fn filter(assignment: &Assignment, passes: impl Fn(TopicId, PartitionId) -> bool) -> Assignment {
     let mut kept = Assignment::new();
     for (topic, partitions) in assignment {
-        let partitions: BTreeMap<_, _> = partitions
+        let partitions = partitions
             .iter()
             .filter(|(at, _)| passes(*topic, **at))
             .map(|(at, epoch)| (*at, *epoch))
-            .collect();
+            .collect_map();
         if !partitions.is_empty() {
             kept.insert(*topic, partitions);
         }

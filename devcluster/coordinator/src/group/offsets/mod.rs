@@ -8,6 +8,7 @@ pub(crate) mod fetch;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::group_records::{GroupRecord, KeyValue, OffsetCommitKey, OffsetCommitValue};
 use kr_wire::ids::{PartitionId, ProducerId};
 
@@ -148,7 +149,7 @@ impl Offsets {
         producer: ProducerId,
         commits: Vec<(OffsetKey, Option<OffsetCommitValue>)>,
     ) {
-        self.staged_open.insert(append, (producer, commits.into_iter().collect()));
+        self.staged_open.insert(append, (producer, commits.into_iter().collect_map()));
     }
 
     /// Applies the staged changes of an append, or discards them if it failed.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::{PartitionId, TopicId};
 
 use crate::group::consumer::Partitions;
@@ -59,7 +60,7 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
 
     let readers_per_partition = members.len().div_ceil(partitions.len());
     // A slot is one partition for one member.
-    let mut free_slots: FreeSlots = partitions.iter().map(|at| (*at, readers_per_partition)).collect();
+    let mut free_slots: FreeSlots = partitions.iter().map(|at| (*at, readers_per_partition)).collect_map();
     let slots = readers_per_partition * partitions.len();
     // The quotas add up to `slots`, and differ by at most one.
     let slots_of_first = |count: usize| (slots * count).div_ceil(members.len());

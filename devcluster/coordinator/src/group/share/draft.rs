@@ -1,8 +1,8 @@
 //! Changes of a share group, as records in a draft.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::group_records::{GroupRecord, ShareGroupMetadataValue};
 use kr_wire::ids::TopicId;
 
@@ -68,8 +68,7 @@ impl ShareDraft {
         };
         let subscribers: Vec<Subscriber> = group.members().map(subscriber).collect();
         let initialized = group.protocol_state.state.initialized.iter();
-        let partitions: BTreeMap<_, _> =
-            initialized.map(|(topic, known)| (*topic, known.partitions.clone())).collect();
+        let partitions = initialized.map(|(topic, known)| (*topic, known.partitions.clone())).collect_map();
         self.write_targets(assign(&subscribers, &partitions), context.now);
     }
 
@@ -87,7 +86,7 @@ impl ShareDraft {
         let mut next = member.clone();
         next.assigned = self.group.target_of(&member.id);
         let subscribed: Partitions =
-            member.subscribed_topic_ids(cluster).map(|topic| (topic, Default::default())).collect();
+            member.subscribed_topic_ids(cluster).map(|topic| (topic, Default::default())).collect_map();
         next.assigned.retain(|topic, _| subscribed.contains_key(topic));
         if member.epoch != epoch {
             next.previous_epoch = member.epoch;

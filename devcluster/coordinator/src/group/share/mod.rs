@@ -20,6 +20,7 @@ mod state_partitions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::ids::{PartitionId, TopicId};
 
 use crate::group::cluster_metadata::{ClusterMetadata, TopicMetadata};
@@ -97,6 +98,6 @@ impl ShareGroup {
         let topics: BTreeSet<&TopicId> =
             state.initializing.keys().chain(state.initialized.keys()).chain(state.deleting.keys()).collect();
         let known = topics.into_iter().filter_map(|id| cluster.topic_by_id(*id));
-        known.map(|topic| (topic.id, (0..topic.partition_count()).map(PartitionId).collect())).collect()
+        known.map(|topic| (topic.id, (0..topic.partition_count()).map(PartitionId).collect())).collect_map()
     }
 }

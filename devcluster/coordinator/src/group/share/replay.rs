@@ -1,5 +1,6 @@
 //! Records of a share group.
 
+use kr_maps::CollectMap;
 use kr_wire::group_records::{
     GroupKey, GroupRecord, MemberKey, ShareGroupCurrentMemberAssignmentValue, ShareGroupMemberMetadataValue,
     TargetAssignmentMetadataValue, TopicPartitions,
@@ -90,7 +91,7 @@ fn restored_member(id: &str, value: &ShareGroupCurrentMemberAssignmentValue) -> 
     ShareMember {
         epoch: value.member_epoch,
         previous_epoch: value.previous_member_epoch,
-        assigned: value.assigned_partitions.iter().map(topic).collect(),
+        assigned: value.assigned_partitions.iter().map(topic).collect_map(),
         ..ShareMember::new(id.into())
     }
 }

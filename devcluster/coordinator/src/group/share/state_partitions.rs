@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::group_records::{ShareGroupStatePartitionMetadataValue, SharePartitions, ShareTopic};
 use kr_wire::ids::{PartitionId, TopicId};
 
@@ -90,9 +91,9 @@ impl StatePartitions {
         };
         let deleting = value.deleting_topics.iter();
         Self {
-            initializing: value.initializing_topics.iter().map(topic).collect(),
-            initialized: value.initialized_topics.iter().map(topic).collect(),
-            deleting: deleting.map(|topic| (topic.topic_id, topic.topic_name.clone())).collect(),
+            initializing: value.initializing_topics.iter().map(topic).collect_map(),
+            initialized: value.initialized_topics.iter().map(topic).collect_map(),
+            deleting: deleting.map(|topic| (topic.topic_id, topic.topic_name.clone())).collect_map(),
         }
     }
 

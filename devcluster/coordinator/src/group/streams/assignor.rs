@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::PartitionId;
 
 use super::tasks::{AssignedTasks, TaskId, Tasks};
@@ -47,7 +48,7 @@ pub(crate) fn assign(
         Quotas { active: Quota::new(active.len(), members.len()), total: Quota::new(total, members.len()) };
     balance.assign_active(active, &mut quotas);
     balance.assign_standby(stateful, standby_replicas, &mut quotas);
-    members.iter().zip(balance.assigned).map(|(member, tasks)| (member.id.clone(), tasks)).collect()
+    members.iter().zip(balance.assigned).map(|(member, tasks)| (member.id.clone(), tasks)).collect_map()
 }
 
 fn tasks(subtopology: &SubtopologyTasks) -> impl Iterator<Item = TaskId> + use<> {
@@ -140,7 +141,7 @@ impl Balance {
             members.sort();
             (task, members.into_iter().map(|(_, _, index)| index).collect())
         };
-        let previous_standby: BTreeMap<_, _> = with_state.into_iter().map(ranked).collect();
+        let previous_standby = with_state.into_iter().map(ranked).collect_map();
         let assigned = members.iter().map(|_| Tasks::default()).collect();
         Self { assigned, process_of, processes, previous_active, previous_standby }
     }

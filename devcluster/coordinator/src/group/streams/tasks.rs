@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::group_records::{
     AssignedTaskIds, StreamsGroupTargetAssignmentMemberValue, TaskIds as RecordedTaskIds,
 };
@@ -162,7 +163,7 @@ pub(crate) fn restore_active(tasks: &[AssignedTaskIds], member_epoch: i32) -> BT
         let epoch = move |at: usize| epochs.map_or(member_epoch, |epochs| epochs[at]);
         tasks.into_iter().enumerate().map(move |(at, task)| (task, epoch(at)))
     });
-    with_epochs.collect()
+    with_epochs.collect_map()
 }
 
 /// Reads standby or warm-up tasks.

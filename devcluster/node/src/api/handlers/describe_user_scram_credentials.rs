@@ -8,6 +8,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_metadata::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -34,7 +35,7 @@ pub(crate) fn handle(
         *users.entry(user).or_default() += 1;
     }
     if users.is_empty() {
-        users = view.image.scram().keys().map(|(_, user)| (user.clone(), 1)).collect();
+        users = view.image.scram().keys().map(|(_, user)| (user.clone(), 1)).collect_map();
     }
     let results = users.iter().map(|(user, times)| describe(view.image, user, *times)).collect();
     let response =

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use kr_coordinator::Producer;
 use kr_kafka::acl::AclOperation;
+use kr_maps::CollectMap;
 use kr_metadata::image::Image;
 use kr_wire::api::ApiKey;
 use kr_wire::batch::BatchHeader;
@@ -54,7 +55,7 @@ pub(crate) fn handle(driver: &mut BrokerDriver<'_>, ctx: &Context, request: Prod
         // Without a transactional batch, there are no partitions to reject.
         _ => {
             let refused = partitions.into_keys().map(|key| (key, ErrorCode::INVALID_PRODUCER_ID_MAPPING));
-            append(view, replicas, ctx, &request, &refused.collect())
+            append(view, replicas, ctx, &request, &refused.collect_map())
         }
     }
 }

@@ -14,6 +14,7 @@ use kr_coordinator::{
 use kr_kafka::acl::AclOperation::{Describe, Write};
 use kr_kafka::acl::ResourceType;
 use kr_kafka::topic_name::{self, CONSUMER_OFFSETS};
+use kr_maps::CollectMap;
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
@@ -203,7 +204,7 @@ fn refuse_unknown(
         Some(_) => ErrorCode::OPERATION_NOT_ATTEMPTED,
         None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
     };
-    let codes: BTreeMap<_, _> = partitions.iter().map(|at| (at.clone(), code(at))).collect();
+    let codes = partitions.iter().map(|at| (at.clone(), code(at))).collect_map();
     let is_unknown = |code: &ErrorCode| *code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     codes.values().any(is_unknown).then_some(codes)
 }

@@ -11,6 +11,7 @@ use kr_coordinator::{
     ClusterMetadata, GroupConfig, GroupOverrides, GroupRequest, GroupSettings, GroupShard,
     GroupTimeOverrides, HiddenTopics, StreamsOverrides, TopicMetadata,
 };
+use kr_maps::CollectMap;
 use kr_metadata::Delta;
 use kr_metadata::image::{Image, Partition, ResourceType, Topic};
 use kr_wire::ids::{NodeId, Offset};
@@ -117,8 +118,8 @@ pub(crate) fn read(image: &Image, applied: Offset, node: NodeId) -> ClusterMetad
         of(&node.to_string()).or_else(|| of("")).and_then(millis)
     };
     let settings = GroupSettings {
-        groups: groups.collect(),
-        streams: streams.collect(),
+        groups: groups.collect_map(),
+        streams: streams.collect_map(),
         assignment_interval: dynamic("group.consumer.assignment.interval.ms"),
         share_assignment_interval: dynamic("group.share.assignment.interval.ms"),
         streams_assignment_interval: dynamic("group.streams.assignment.interval.ms"),

@@ -1,7 +1,6 @@
 //! Group coordinators of a broker: requests to them, and the outputs that only they have. The driver of all coordinators
 //! is in `coordinators`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_coordinator::{
@@ -9,6 +8,7 @@ use kr_coordinator::{
     Replayed, ShareStateResult,
 };
 use kr_kafka::topic_name;
+use kr_maps::CollectMap;
 use kr_metadata::Delta;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{Offset, PartitionId, ProducerId};
@@ -183,8 +183,7 @@ impl GroupDriver<'_> {
         let mut has_received = false;
         while let Some((led, id, results)) = self.shares.next_group_results() {
             let code = |result: ShareStateResult| result.err().unwrap_or(ErrorCode::NONE);
-            let results: BTreeMap<_, _> =
-                results.into_iter().map(|(at, result)| (at, code(result))).collect();
+            let results = results.into_iter().map(|(at, result)| (at, code(result))).collect_map();
             self.change_shard_of(led, |shard| shard.share_state_answered(id, results, now));
             has_received = true;
         }
@@ -218,7 +217,7 @@ impl GroupDriver<'_> {
             .deleted
             .iter()
             .map(|topic| (topic.name.to_string(), topic.partitions.keys().copied().collect()))
-            .collect();
+            .collect_map();
         let now = self.env.now;
         self.change_shards(|_: &GroupShard| true, |shard| shard.partitions_deleted(&deleted, now));
     }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use kr_log::checkpoint::{self, Offsets};
 use kr_log::{ChoreMark, CleaningId, Disk, Log, LogError, TailCache, layout};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::time::{Mono, Now};
@@ -264,7 +265,7 @@ impl Replicas {
     fn offsets_in(&self, dir: &Path, offset: impl Fn(&Partition) -> Option<Offset>) -> Offsets {
         let known = self.written().filter_map(|p| Some((p, offset(p)?)));
         let in_dir = known.filter(|(p, _)| p.log.dir().parent() == Some(dir));
-        in_dir.map(|(p, offset)| (p.log_name(), offset)).collect()
+        in_dir.map(|(p, offset)| (p.log_name(), offset)).collect_map()
     }
 
     /// Gives the followers of all partitions the whole `replica.lag.time.max.ms`, because they could not fetch before.

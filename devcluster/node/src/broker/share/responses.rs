@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use kr_wire::message::ResponseKind;
@@ -56,7 +57,7 @@ pub(super) fn fetch_response(view: &ClusterView<'_>, request: ShareRequest) -> R
         Stage::Acknowledge | Stage::Fetching(_) => Vec::new(),
     };
     let mut partitions: BTreeMap<PartitionKey, PartitionData> =
-        fetched.into_iter().map(|fetched| (fetched.key, partition_data(fetched))).collect();
+        fetched.into_iter().map(|fetched| (fetched.key, partition_data(fetched))).collect_map();
     for (key, code) in request.outcomes.codes {
         let data = PartitionData::default().with_partition_index(key.partition.0);
         partitions.entry(key).or_insert(data).acknowledge_error_code = code.0;

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_coordinator::{Ending, Markers, Producer, TopicPartition, TxnShard};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
@@ -140,5 +141,5 @@ fn codes(response: &WriteTxnMarkersResponse) -> BTreeMap<(&str, i32), ErrorCode>
         let name = topic.name.as_str();
         topic.partitions.iter().map(move |p| ((name, p.partition_index), ErrorCode(p.error_code)))
     });
-    codes.collect()
+    codes.collect_map()
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_coordinator::{Producer, TopicPartition, TxnResponse};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::add_partitions_to_txn_response::{
@@ -65,7 +66,7 @@ impl TxnWait {
                         TxnResponse::Verify(codes) => codes,
                         TxnResponse::Add(result) => {
                             let code = code(result, version);
-                            partitions.into_iter().map(|at| (at, code)).collect()
+                            partitions.into_iter().map(|at| (at, code)).collect_map()
                         }
                         _ => return None,
                     };

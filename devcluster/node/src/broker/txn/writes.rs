@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use kr_coordinator::{Producer, TopicPartition};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
@@ -123,7 +124,7 @@ fn stale<'a>(
         let epoch = replicas.get(**key).and_then(|partition| partition.log.producer_epoch(producer.id));
         epoch.is_some_and(|epoch| producer.epoch < epoch)
     };
-    partitions.filter(is_stale).map(|key| (*key, ErrorCode::INVALID_PRODUCER_EPOCH)).collect()
+    partitions.filter(is_stale).map(|key| (*key, ErrorCode::INVALID_PRODUCER_EPOCH)).collect_map()
 }
 
 fn request<'a>(
@@ -207,7 +208,7 @@ impl TxnDriver<'_> {
                     TopicPartition { topic: partition.topic.to_string(), partition: partition.key.partition };
                 (at, partition.key)
             })
-            .collect()
+            .collect_map()
     }
 
     /// Asks the coordinator to confirm these partitions for the oldest waiting write of a producer. `since` is the
@@ -263,7 +264,7 @@ impl TxnDriver<'_> {
     fn reject_unconfirmed_write(&mut self, id: ProducerId) {
         let asked = self.transactions.writes.queues.get_mut(&id).and_then(|queue| queue.asked.take());
         let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
-        let refused: BTreeMap<_, _> = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
+        let refused = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect_map();
         self.perform_write(id, &refused);
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_log::Disk;
+use kr_maps::CollectMap;
 use kr_metadata::image::{Image, ResourceType};
 
 use super::jwt;
@@ -36,7 +37,7 @@ pub(crate) fn dynamic_configs<'a>(
 /// Returns the user's properties, overridden by the dynamic configs for TLS and SASL.
 pub(crate) fn current_properties(config: &NodeConfig, image: &Image) -> BTreeMap<String, String> {
     let all = config.properties.iter().chain(dynamic_configs(config, image));
-    all.map(|(key, value)| (key.clone(), value.clone())).collect()
+    all.map(|(key, value)| (key.clone(), value.clone())).collect_map()
 }
 
 /// Checks that the listeners still work after a change of this broker's configs. A key without a value is deleted.

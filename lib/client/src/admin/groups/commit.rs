@@ -7,6 +7,7 @@ use kafka_protocol::messages::offset_commit_request::{
     OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
 use kafka_protocol::messages::{GroupId, OffsetCommitRequest};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use kr_wire::messages::OffsetCommitResponse;
@@ -89,8 +90,7 @@ impl Client {
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
 
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
-        let codes: BTreeMap<_, _> =
-            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect();
+        let codes = results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect_map();
         let result = |(topic_partition, _): &(&TopicPartition, &NewOffset)| {
             let what = format!("set the offset of group \"{id}\" in {topic_partition}");
             let code = codes.get(*topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use kafka_protocol::messages::{GroupId, OffsetFetchRequest};
+use kr_maps::CollectMap;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
 use kr_wire::messages::OffsetFetchResponse;
@@ -127,7 +128,7 @@ impl Client {
                 check_code(error_subject(&id), group.error_code, None).and_then(|()| offsets.collect());
             (id, outcome)
         };
-        Ok(response.groups.into_iter().map(fetched).collect())
+        Ok(response.groups.into_iter().map(fetched).collect_map())
     }
 
     async fn fetch_each(&self, node: NodeId, groups: Vec<String>, is_stable: bool) -> PerGroup<Offsets> {
@@ -143,7 +144,7 @@ impl Client {
                 (id, outcome)
             }
         });
-        all_results(asked.collect()).await.into_iter().collect()
+        all_results(asked.collect()).await.into_iter().collect_map()
     }
 }
 

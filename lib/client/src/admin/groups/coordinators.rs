@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 
 use kafka_protocol::messages::FindCoordinatorRequest;
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::find_coordinator_response::Coordinator;
@@ -195,7 +196,7 @@ impl Client {
                 let what = format!("find the coordinator of group \"{group}\"");
                 (group.clone(), Err(Error::broker(what, ErrorCode::COORDINATOR_NOT_AVAILABLE, None)))
             })
-            .collect();
+            .collect_map();
         for coordinator in &answer.response.coordinators {
             let group = coordinator.key.as_str();
             if let Some(slot) = found.get_mut(group) {

@@ -1,11 +1,10 @@
 //! Deletes groups, and offsets of groups.
 
-use std::collections::BTreeMap;
-
 use kafka_protocol::messages::offset_delete_request::{
     OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
 use kafka_protocol::messages::{DeleteGroupsRequest, GroupId, OffsetDeleteRequest};
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
@@ -29,7 +28,7 @@ impl Client {
                 let what = Attempt::on_group("delete", &id);
                 (id, check_code(what, result.error_code, result.error_message.as_ref()))
             };
-            Ok(response.results.iter().map(result).collect())
+            Ok(response.results.iter().map(result).collect_map())
         };
         self.ask_coordinators(ids, "delete groups", ask).await
     }
@@ -57,8 +56,7 @@ impl Client {
         };
         let answer = self.ask(Route::Coordinator(id), &what, build).await?;
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
-        let codes: BTreeMap<_, _> =
-            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect();
+        let codes = results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect_map();
         let result = |topic_partition: &TopicPartition| {
             let what = format!("delete the offset of group \"{id}\" in {topic_partition}");
             let code = codes.get(topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -108,7 +109,7 @@ impl Client {
             Subscription::none(if is_share { GroupType::Share } else { GroupType::Classic })
         };
         let mut found: BTreeMap<String, Subscription> =
-            listed.iter().map(|group| (group.id.clone(), without_members(group))).collect();
+            listed.iter().map(|group| (group.id.clone(), without_members(group))).collect_map();
         let with_members = listed.iter().filter(|group| group.state.as_deref() != Some("Empty"));
         let with_members: Vec<String> = with_members.map(|group| group.id.clone()).collect();
         for (id, described) in self.describe_groups(&with_members).await {
@@ -126,7 +127,7 @@ impl Client {
         groups: &BTreeMap<String, Subscription>,
         only: Option<&[&str]>,
     ) -> Result<PerGroup<ConsumedPartitions>, Error> {
-        let types: BTreeMap<_, _> = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
+        let types = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
         let rights = async {
             if only.is_none() && !groups.is_empty() {
                 self.check_rights_to(Listing::CommittedOffsets).await;
@@ -141,17 +142,16 @@ impl Client {
         ids: &[String],
     ) -> Result<(PerGroup<GroupDescription>, PerGroup<ConsumedPartitions>), Error> {
         // All types but share groups use the same request for their offsets.
-        let assumed: BTreeMap<_, _> = ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect();
+        let assumed = ids.iter().map(|id| (id.clone(), GroupType::Classic)).collect_map();
         let (described, mut offsets, _) = tokio::join!(
             self.describe_groups(ids),
             self.visible_offsets(&assumed),
             self.check_rights_to(Listing::CommittedOffsets)
         );
         let existing = || described.values().flatten();
-        let groups: BTreeMap<_, _> =
-            existing().map(|group| (group.id.clone(), Subscription::from(group))).collect();
+        let groups = existing().map(|group| (group.id.clone(), Subscription::from(group))).collect_map();
         let sharing = existing().filter(|group| group.group_type == GroupType::Share);
-        let sharing: BTreeMap<_, _> = sharing.map(|group| (group.id.clone(), group.group_type)).collect();
+        let sharing = sharing.map(|group| (group.id.clone(), group.group_type)).collect_map();
         offsets.extend(self.visible_offsets(&sharing).await);
         offsets.retain(|id, _| groups.contains_key(id));
         let consumed = self.consumed_with(&groups, None, offsets).await?;
@@ -238,7 +238,7 @@ impl Client {
         let mut logs: BTreeMap<TopicPartition, LogRange> = high_watermarks
             .into_iter()
             .map(|(partition, end)| (partition, LogRange { end, ..LogRange::default() }))
-            .collect();
+            .collect_map();
 
         let incomplete = needing_other_bounds(&consumed, &logs, wanted);
         let bounds = if asks_at_once { early_bounds } else { self.other_bounds(&incomplete, wanted).await };
@@ -254,7 +254,10 @@ impl Client {
             let log = logs.get(&partition).copied().unwrap_or_default();
             (partition, Position { committed, log })
         };
-        consumed.into_iter().map(|(id, found)| (id, found.into_iter().map(position).collect())).collect()
+        consumed
+            .into_iter()
+            .map(|(id, found)| (id, found.into_iter().map(position).collect_map()))
+            .collect_map()
     }
 
     /// Returns the positions of a described group with all bounds of the logs.
@@ -292,14 +295,16 @@ impl Client {
         found
             .into_iter()
             .map(|(partition, found)| (partition, found.ok().and_then(|found| found.offset)))
-            .collect()
+            .collect_map()
     }
 }
 
 /// Returns the partitions that have a committed offset or are assigned to a member.
 fn committed_or_assigned(offsets: Offsets, subscription: Option<&Subscription>) -> ConsumedPartitions {
-    let mut partitions: ConsumedPartitions =
-        offsets.into_iter().map(|(topic_partition, committed)| (topic_partition, Some(committed))).collect();
+    let mut partitions: ConsumedPartitions = offsets
+        .into_iter()
+        .map(|(topic_partition, committed)| (topic_partition, Some(committed)))
+        .collect_map();
     if let Some(subscription) = subscription {
         for topic_partition in &subscription.assigned {
             partitions.entry(topic_partition.clone()).or_default();

@@ -11,6 +11,7 @@ use kafka_protocol::messages::{
     AlterShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest, GroupId,
     TopicName,
 };
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::AlterShareGroupOffsetsResponse;
@@ -53,7 +54,7 @@ impl Client {
             let outcome = offsets(&id, group);
             (id, outcome)
         };
-        Ok(response.groups.into_iter().map(found).collect())
+        Ok(response.groups.into_iter().map(found).collect_map())
     }
 
     /// Sets start offsets of a share group without members. The result contains every partition.
@@ -98,7 +99,7 @@ impl Client {
                 let outcome = check_code(what(&topic_partition), p.error_code, p.error_message.as_ref());
                 (topic_partition, outcome)
             })
-            .collect();
+            .collect_map();
 
         let result = |topic_partition: &TopicPartition| {
             let missing_in_response = || {

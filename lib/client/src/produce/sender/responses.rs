@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::produce::{ProducePartitionResponse, RecordError};
@@ -88,7 +89,7 @@ impl Sender {
             let at = usize::try_from(record.batch_index).ok()?;
             Some((at, Arc::new(Error::broker(what.clone(), answer.error, words))))
         };
-        let blamed: BTreeMap<usize, Arc<Error>> = answer.record_errors.iter().filter_map(error).collect();
+        let blamed: BTreeMap<usize, Arc<Error>> = answer.record_errors.iter().filter_map(error).collect_map();
         let queue = self.partitions.get_mut(key);
         let is_done = queue.is_some_and(|queue| queue.fail_invalid_records(&blamed));
         if is_done && self.transaction.is_some() {

@@ -14,6 +14,7 @@ use kr_health::nodes::{NodeFacts, Setting};
 use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of};
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
+use kr_maps::CollectMap;
 use kr_ops::advice::{advise, diagnose};
 use kr_wire::ids::{DirectoryId, NodeId, PartitionId, parse_uuid_text};
 
@@ -77,11 +78,11 @@ impl ClusterState {
     /// Returns the brokers in service that do not answer at their address, with the reasons.
     fn unreachable(&self) -> BTreeMap<NodeId, String> {
         let silent = self.brokers().iter().filter(|broker| !broker.is_fenced && self.is_silent(broker.id));
-        let mut unreachable: BTreeMap<_, _> = silent
+        let mut unreachable = silent
             .filter_map(|broker| {
                 Some((broker.id, self.pulses.get(&broker.id)?.value.round_trip.as_ref().err()?.to_string()))
             })
-            .collect();
+            .collect_map();
         unreachable.extend(self.current_nodes().into_iter().flat_map(|seen| seen.value.0.misrouted.clone()));
         unreachable
     }
@@ -101,7 +102,7 @@ impl ClusterState {
             brokers: self.brokers().iter().map(Broker::node).collect(),
             unreachable: self.unreachable(),
             nodes: self.node_facts(),
-            topic_configs: topics.iter().filter_map(min_isr_config).collect(),
+            topic_configs: topics.iter().filter_map(min_isr_config).collect_map(),
             topics,
             profile: self.profile(),
             quorum: self.known_quorum().map(Quorum::status),
@@ -148,7 +149,7 @@ impl ClusterState {
                 self.partition(&moving.topic_partition).map_or(&[][..], |partition| partition.replicas);
             (moving.topic_partition.clone(), moving.with_replicas(replicas))
         });
-        Some(reassignments.collect())
+        Some(reassignments.collect_map())
     }
 
     /// Returns the eligible leader replicas that are not outdated. They matter only if a partition is offline.
@@ -159,7 +160,7 @@ impl ClusterState {
         let current = self.elr.iter().filter(|(partition, _)| self.elr_age(partition).is_none());
         current
             .filter_map(|(partition, seen)| Some((partition.clone(), seen.value.eligible.clone().ok()?)))
-            .collect()
+            .collect_map()
     }
 
     /// Returns true if another broker answers at the address of this one.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{CommittedOffset, FoundOffset, GroupType, OffsetSpec, Offsets, TopicPartition};
 use kr_client::{Client, Error};
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -52,11 +53,10 @@ pub async fn offsets_of(
     client: &Client,
     standing: &BTreeMap<String, ChangeableGroup>,
 ) -> (BTreeMap<String, Offsets>, Vec<Failure>) {
-    let types: BTreeMap<_, _> =
-        standing.iter().map(|(group, standing)| (group.clone(), standing.group_type)).collect();
+    let types = standing.iter().map(|(group, standing)| (group.clone(), standing.group_type)).collect_map();
     let mut failures = Vec::new();
     let offsets = successes(client.offsets_of_groups(&types).await, &mut failures);
-    (offsets.into_iter().collect(), failures)
+    (offsets.into_iter().collect_map(), failures)
 }
 
 /// Returns the offsets of the first records with at least this timestamp; `None` if there is none.
@@ -71,7 +71,7 @@ pub async fn at_time(
     let found = client.offsets_by_time(&wanted).await;
     let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
     let found = successes(found, &mut failures).into_iter();
-    (found.map(|(partition, found)| (partition, position(found))).collect(), failures)
+    (found.map(|(partition, found)| (partition, position(found))).collect_map(), failures)
 }
 
 /// Plans the change of each partition of each group. Partitions that cannot be read or reset are among the failures, and
@@ -150,7 +150,7 @@ async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBoun
         let start = offset(partition, starts.remove(partition));
         (partition.clone(), start.and_then(|start| end.map(|end| (start, end))))
     };
-    partitions.iter().map(log).collect()
+    partitions.iter().map(log).collect_map()
 }
 
 /// Adds the timestamps of the records at the old and new positions.

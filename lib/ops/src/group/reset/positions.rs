@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use kr_client::admin::{CommittedOffset, Offsets, TopicPartition};
 use kr_client::{Attempt, Client, Error, ErrorCode};
+use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::spelling;
 use kr_wire::ids::Offset;
@@ -132,7 +133,7 @@ pub async fn requested_positions(
             Source::Position(_) if all_topics => offsets
                 .keys()
                 .filter_map(|partition| Some((partition.clone(), *shared_positions.get(partition)?)))
-                .collect(),
+                .collect_map(),
             Source::Position(_) => shared_positions.clone(),
             Source::Group(source_offsets) => {
                 let copied = source_offsets
@@ -165,7 +166,7 @@ fn listed_for<'a>(
 pub async fn restore_saved(client: &Client, file: &FileOffsets, changes: &mut [changes::GroupChange]) {
     let mut epochs = BTreeSet::new();
     for change in changes.iter_mut() {
-        let listed: BTreeMap<_, _> = listed_for(file, &change.group).collect();
+        let listed = listed_for(file, &change.group).collect_map();
         for row in &change.rows {
             let partition = row.topic_partition();
             let Some(&saved) = listed.get(&partition) else { continue };
@@ -196,7 +197,7 @@ fn chosen(
     offsets
         .filter(|(partition, _)| is_chosen(partition))
         .map(|(partition, offset)| (partition, RequestedPosition::Exactly(offset)))
-        .collect()
+        .collect_map()
 }
 
 /// Resolves a position that applies to all partitions.
@@ -214,7 +215,7 @@ pub async fn positions_in(
         // Groups and files come with offsets of their own.
         Target::Current | Target::Group(_) | Target::File(_) => RequestedPosition::Current,
     };
-    (partitions.iter().map(|partition| (partition.clone(), position)).collect(), Vec::new())
+    (partitions.iter().map(|partition| (partition.clone(), position)).collect_map(), Vec::new())
 }
 
 /// Warns about groups that do not exist and will be created, because their names may be misspelled.

@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_kafka::acl::Acl;
 use kr_kafka::configs::is_same_value;
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
+use kr_maps::CollectMap;
 
 pub use self::change::{Action, Change, Difference, Stage};
 use crate::manifest::config_value::is_throttle;
@@ -126,7 +127,7 @@ impl Planner<'_> {
         hidden: &BTreeSet<String>,
     ) {
         let mut in_metrics: BTreeMap<String, &String> =
-            actual.keys().map(|name| (name.replace('.', "_"), name)).collect();
+            actual.keys().map(|name| (name.replace('.', "_"), name)).collect_map();
         for (name, topic) in wanted.iter().filter(|(name, _)| !hidden.contains(*name)) {
             if let Some(existing) = actual.get(name) {
                 self.replicas(name, topic, existing);

@@ -7,6 +7,7 @@ use kr_kafka::acl::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, Re
 use kr_kafka::quota::{CLIENT_KEYS, IP_KEY, QuotaEntity, QuotaValues};
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::topic_name::{self, MAX_LENGTH};
+use kr_maps::CollectMap;
 use kr_text::size::parse_bytes;
 use serde_json::Value;
 
@@ -254,7 +255,7 @@ pub(super) fn user(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     let mechanisms =
         entry.optional("mechanisms", |list| list.one_or_more(|one| mechanism(one.text()?, one)))?;
     let mechanisms = mechanisms.unwrap_or_else(|| vec![ScramMechanism::Sha512]);
-    let mut credentials: BTreeMap<_, _> = mechanisms.into_iter().map(|mechanism| (mechanism, None)).collect();
+    let mut credentials = mechanisms.into_iter().map(|mechanism| (mechanism, None)).collect_map();
     match entry.get("iterations") {
         Some(each) if each.value.is_object() => {
             for (name, count) in each.entries()? {

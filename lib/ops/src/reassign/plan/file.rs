@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
+use kr_maps::CollectMap;
 use kr_text::whole::Whole;
 use kr_wire::ids::{NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
@@ -96,8 +97,12 @@ pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, RequestedReplica
         if !row.log_dirs.is_empty() && row.log_dirs.len() != replicas.len() {
             return Err(FileError::Directories(name, replicas.len(), row.log_dirs.len()));
         }
-        let directories: BTreeMap<_, _> =
-            replicas.iter().copied().zip(row.log_dirs).filter(|(_, directory)| directory != "any").collect();
+        let directories = replicas
+            .iter()
+            .copied()
+            .zip(row.log_dirs)
+            .filter(|(_, directory)| directory != "any")
+            .collect_map();
         let planned_from = row.planned_from.map(|ids| ids.into_iter().map(NodeId).collect());
         if wanted.insert(name.clone(), RequestedReplicas { replicas, directories, planned_from }).is_some() {
             return Err(FileError::Twice(name));

@@ -8,6 +8,7 @@ mod uniform_mixed;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kr_maps::CollectMap;
 use kr_wire::ids::TopicId;
 
 use super::member::Partitions;
@@ -36,7 +37,7 @@ pub(super) fn assign(assignor: Assignor, members: &[Subscriber], cluster: &Clust
         .iter()
         .flat_map(|member| &member.topics)
         .filter_map(|id| Some((*id, cluster.topic_by_id(*id)?.partition_count())))
-        .collect();
+        .collect_map();
     let same_topics = members
         .windows(2)
         .all(|pair| pair[0].topics == pair[1].topics && pair[0].missing_topics == pair[1].missing_topics);

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::ids::{PartitionId, TopicId};
 
 use super::{Subscriber, Targets};
@@ -50,7 +51,7 @@ impl Balance {
         };
         Self {
             loads: vec![0; members.len()],
-            subscribers: topics.keys().map(|topic| (*topic, subscribers(topic))).collect(),
+            subscribers: topics.keys().map(|topic| (*topic, subscribers(topic))).collect_map(),
             owned: BTreeMap::new(),
         }
     }

@@ -10,6 +10,7 @@ mod streams;
 use kafka_protocol::messages::{
     ConsumerGroupDescribeRequest, DescribeGroupsRequest, GroupId, ShareGroupDescribeRequest,
 };
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::StreamsGroupDescribeRequest;
@@ -203,23 +204,23 @@ impl Client {
             GroupType::Consumer => {
                 let build = |_| ConsumerGroupDescribeRequest::default().with_group_ids(ids.clone());
                 let (version, answer) = self.ask_node(node, build).await?;
-                Ok(answer.groups.into_iter().map(|group| read::consumer(group, version)).collect())
+                Ok(answer.groups.into_iter().map(|group| read::consumer(group, version)).collect_map())
             }
             GroupType::Classic => {
                 let build = |_| DescribeGroupsRequest::default().with_groups(ids.clone());
                 let (_, answer) = self.ask_node(node, build).await?;
-                Ok(answer.groups.into_iter().map(read::classic).collect())
+                Ok(answer.groups.into_iter().map(read::classic).collect_map())
             }
             GroupType::Share => {
                 let build = |_| ShareGroupDescribeRequest::default().with_group_ids(ids.clone());
                 let (_, answer) = self.ask_node(node, build).await?;
-                Ok(answer.groups.into_iter().map(read::share).collect())
+                Ok(answer.groups.into_iter().map(read::share).collect_map())
             }
             GroupType::Streams => {
                 let build = |_| StreamsGroupDescribeRequest::default().with_group_ids(ids.clone());
                 let (_, answer) = self.ask_node(node, build).await?;
                 let sizes = self.sizes_of(&streams::topics_read(&answer.groups)).await;
-                Ok(answer.groups.into_iter().map(|group| streams::group(group, &sizes)).collect())
+                Ok(answer.groups.into_iter().map(|group| streams::group(group, &sizes)).collect_map())
             }
         }
     }
@@ -244,7 +245,7 @@ impl Client {
         let size = |(name, topic): (String, Result<crate::cluster_view::Topic, Error>)| {
             Some((name, i32::try_from(topic.ok()?.partitions.len()).ok()?))
         };
-        described.into_iter().filter_map(size).collect()
+        described.into_iter().filter_map(size).collect_map()
     }
 
     fn known_coordinator(&self, group: &str) -> Option<NodeId> {
