@@ -43,6 +43,8 @@ jobs:
       - run: >-
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
           --target aarch64-apple-darwin,aarch64-unknown-linux-gnu
+      # Without zsh, one test of the README is skipped.
+      - run: sudo apt-get update && sudo apt-get install --yes zsh
       - run: .ci/run ${{ matrix.parts }}
         env:
           KR_INTEROP_SUDO: 1

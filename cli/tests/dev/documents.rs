@@ -13,6 +13,8 @@ use pty_process::blocking::Pty;
 
 use super::User;
 
+const PROMPT: &str = "prompt>";
+
 /// Command in a page with the expected output.
 struct Example {
     command: String,
@@ -74,15 +76,25 @@ struct Session {
 
 impl Session {
     fn start(user: &User, line: &str) -> Self {
+        Self::spawn(user, "sh", &["-c", &with_free_ports(line)])
+    }
+
+    /// Types the line at the prompt of a zsh without settings. With `-c`, zsh would parse it as a script.
+    fn type_into_zsh(user: &User, line: &str) -> Self {
+        let mut session = Self::spawn(user, "zsh", &["--no-rcs", "--interactive", "--single-command"]);
+        session.answer(PROMPT, &format!("{}\r", with_free_ports(line)));
+        session
+    }
+
+    fn spawn(user: &User, shell: &str, args: &[&str]) -> Self {
         let program = Path::new(env!("CARGO_BIN_EXE_kr")).parent().expect("the program is in a directory");
         let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
         let home = user.home.path().display().to_string();
-        // The default ports may be in use.
-        let line = line.replace("kr dev up -d", "kr dev up -d --port 0");
         let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
         pty.resize(pty_process::Size::new(150, 200)).unwrap();
-        let shell = pty_process::blocking::Command::new("sh").args(["-c", &line]).current_dir(&home);
-        let shell = shell.env_clear().env("HOME", &home).env("PATH", path).env("TERM", "xterm");
+        let shell = pty_process::blocking::Command::new(shell).args(args).current_dir(&home);
+        let shell =
+            shell.env_clear().env("HOME", &home).env("PATH", path).env("TERM", "xterm").env("PS1", PROMPT);
         let terminal = vt100::Parser::new(150.try_into().unwrap(), 200.try_into().unwrap(), 0);
         let deadline = Instant::now() + Duration::from_secs(120);
         let (child, pty) = (shell.spawn(pts).expect("a shell runs"), Arc::new(pty));
@@ -119,6 +131,11 @@ impl Session {
     }
 }
 
+/// Avoids the default ports, which may be in use.
+fn with_free_ports(line: &str) -> String {
+    line.replace("kr dev up -d", "kr dev up -d --port 0")
+}
+
 /// Reads in a thread, so that an unexpected question cannot block the test. The end of the output is an error on Linux.
 fn forward_output(pty: Arc<Pty>) -> Receiver<Vec<u8>> {
     let (sender, receiver) = mpsc::channel();
@@ -141,10 +158,25 @@ fn shell_lines(page: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn readme_and_then_the_guide_run_in_one_home_and_leave_nothing_behind() {
     let user = User::new();
-    run_readme(&user);
+    run_readme(&user, Session::start);
     run_guide(&user);
     let left = Session::start(&user, "kr context list -o name && kr dev list -o name").finish();
     assert_eq!(left, (Some(0), String::new()));
+}
+
+#[test]
+#[expect(clippy::print_stderr, reason = "a test cannot mark itself as skipped")]
+fn readme_runs_in_interactive_zsh() {
+    if std::process::Command::new("zsh").arg("--version").output().is_err() {
+        eprintln!("skipped: zsh is not installed");
+        return;
+    }
+
+    let user = User::new();
+    let (code, output) = Session::type_into_zsh(&user, "kr dev list # comment").finish();
+    assert_eq!(code, Some(2), "this shell must pass a comment on as arguments\n{output}");
+
+    run_readme(&user, Session::type_into_zsh);
 }
 
 #[test]
@@ -157,15 +189,16 @@ fn examples_of_the_page_on_topics_run_in_order() {
     }
 }
 
-fn run_readme(user: &User) {
+fn run_readme(user: &User, start: fn(&User, &str) -> Session) {
     let mut printed = String::new();
     for line in shell_lines(&read("README.md")) {
-        let mut session = Session::start(user, line);
+        let mut session = start(user, line);
         if line == "kr tui" {
             watch_failover(&mut session);
         }
         let (code, output) = session.finish();
-        assert_eq!(code, Some(if line.ends_with("exits with 3") { 3 } else { 0 }), "{line}\n{output}");
+        let finds_blockers = line.ends_with("--sample");
+        assert_eq!(code, Some(if finds_blockers { 3 } else { 0 }), "{line}\n{output}");
         printed += &format!("\n{output}");
     }
     printed += &Session::start(user, "bash -c '. ~/.bashrc; complete -p kr'").finish().1;
