@@ -1,8 +1,8 @@
 //! Splits the byte stream of a socket into frames.
 //!
 //! Each frame gets its own buffer, so that a record cached by a log does not keep other frames in memory. For a frame
-//! that needs several reads, the buffer doubles as data arrives: memory is never reserved based on the length that the
-//! peer sent.
+//! that needs several reads, the buffer doubles as data arrives. The announced length is reserved at once only if the
+//! peer has already sent a frame of at least half that size.
 
 use bytes::buf::Limit;
 use bytes::{BufMut as _, Bytes, BytesMut};
@@ -37,11 +37,13 @@ pub(crate) struct Assembler {
     length: usize,
     /// Received part of the current frame.
     body: BytesMut,
+    /// Length of the largest complete frame that needed several reads.
+    largest: usize,
 }
 
 impl Assembler {
     pub(crate) fn new(max: usize) -> Self {
-        Self { max, prefix: [0; LENGTH_BYTES], prefix_len: 0, length: 0, body: BytesMut::new() }
+        Self { max, prefix: [0; LENGTH_BYTES], prefix_len: 0, length: 0, body: BytesMut::new(), largest: 0 }
     }
 
     /// Changes the maximum size of the following frames.
@@ -83,7 +85,10 @@ impl Assembler {
         if self.prefix_len < LENGTH_BYTES || missing.min(self.body.len()) < LARGE_BYTES {
             return None;
         }
-        self.grow(LARGE_BYTES);
+
+        // Each doubling copies the buffer and needs another read.
+        let is_usual_length = self.length / 2 <= self.largest;
+        self.grow(if is_usual_length { missing } else { LARGE_BYTES });
         Some((&mut self.body).limit(missing))
     }
 
@@ -91,6 +96,7 @@ impl Assembler {
     pub(crate) fn take_whole(&mut self) -> Option<Bytes> {
         (self.prefix_len == LENGTH_BYTES && self.body.len() == self.length).then(|| {
             self.prefix_len = 0;
+            self.largest = self.largest.max(self.length);
             std::mem::take(&mut self.body).freeze()
         })
     }
@@ -165,6 +171,25 @@ mod tests {
             rest = &rest[count..];
         }
         assert!(got == [&body[..], b"next"] && direct > 200_000, "{direct}");
+    }
+
+    #[test]
+    fn whole_frame_is_reserved_only_after_one_of_half_its_size() {
+        let length = 1_000_000;
+        let received = 50_000;
+        let frame = framed(&[&vec![0; length]]);
+
+        for (earlier, expected) in [(length / 2, length - received), (length / 2 - 1, received)] {
+            let mut assembler = Assembler::new(length);
+            for chunk in framed(&[&vec![0; earlier], &vec![0; received]]).chunks(received) {
+                assembler.feed(chunk, drop).expect("lengths are valid");
+            }
+
+            assembler.feed(&frame[..LENGTH_BYTES + received], drop).expect("the length is valid");
+
+            let mut room = assembler.room().expect("the frame is large");
+            assert_eq!(room.chunk_mut().len(), expected, "after a frame of {earlier} bytes");
+        }
     }
 
     #[test]

@@ -476,9 +476,7 @@ fn read_some(
     let is_plain = is_logged_in && matches!(*channel.transport.borrow(), Transport::Plain);
 
     // A large plain frame is read directly into its own buffer, which saves a copy. All else uses the shared one.
-    let count = if let Some(mut room) = frames.room()
-        && is_plain
-    {
+    let count = if is_plain && let Some(mut room) = frames.room() {
         let count = ready!(pin!(read.read_buf(&mut room)).poll(cx))?;
         if let Some(frame) = frames.take_whole() {
             channel.received(frame, hub);
