@@ -5,14 +5,15 @@ use crate::syntax::completion_scripts::Shell;
 
 const EXAMPLES: &str = "\
 Examples:
-  # Run the line for your shell once, then open a new shell.
-  echo 'eval \"$(kr completion bash)\"' >> ~/.bashrc    # on macOS: ~/.bash_profile
+  echo 'eval \"$(kr completion bash)\"' >> ~/.bashrc
   echo 'autoload -Uz compinit && compinit; source <(kr completion zsh)' >> ~/.zshrc
   mkdir -p ~/.config/fish/completions; kr completion fish > ~/.config/fish/completions/kr.fish
   mkdir -p ~/.config/elvish; kr completion elvish >> ~/.config/elvish/rc.elv
   New-Item -Type Directory -Force (Split-Path $PROFILE); kr completion powershell >> $PROFILE
   mkdir $nu.default-config-dir; kr completion nushell | save --append $nu.config-path
 
+Run the line for your shell once, then open a new shell.
+For bash on macOS, use ~/.bash_profile instead of ~/.bashrc.
 For zsh, you can also save the script as _kr in a directory of $fpath.";
 
 /// Arguments of `kr completion`.

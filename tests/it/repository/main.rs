@@ -3,6 +3,7 @@
 //! These tests only read files.
 
 mod cycles;
+mod examples;
 mod generated;
 mod layers;
 mod links;
