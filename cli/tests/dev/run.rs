@@ -1,9 +1,12 @@
 //! Tests of `kr dev run`: signals, exit codes and cleanup.
 
-use std::ffi::OsStr;
+use std::ffi::c_int;
 use std::io::{BufRead, BufReader, Read, Write};
+use std::os::unix::process::CommandExt;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::Duration;
+
+use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 
 use super::{User, signal, text, within};
 
@@ -19,7 +22,7 @@ impl Run {
     fn start(user: &User, script: &str) -> Self {
         let kr = user.command(&["dev", "run", "-n", "1", "--", "sh", "-c", script]);
         let mut child =
-            with_default_signals(&kr).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("kr runs");
+            with_default_signals(kr).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("kr runs");
         let stdout = BufReader::new(child.stdout.take().expect("the stream is piped"));
         let mut run = Self { child, stdout };
         assert_eq!(run.line(), "ready");
@@ -46,16 +49,24 @@ impl Run {
 
 /// Returns the command with default signal handling. The process that runs the tests may ignore some signals, for
 /// example because of `nohup`, and a shell cannot trap ignored signals.
-fn with_default_signals(command: &Command) -> Command {
-    let mut env = Command::new("env");
-    env.args(["-i", "--default-signal=HUP,INT,QUIT,TERM"]);
-    for (name, value) in command.get_envs() {
-        if let Some(value) = value {
-            env.arg([name, value].join(OsStr::new("=")));
-        }
+#[expect(unsafe_code, reason = "the standard library cannot reset signals, nor can the `env` of macOS")]
+fn with_default_signals(mut command: Command) -> Command {
+    const SIG_DFL: usize = 0;
+    unsafe extern "C" {
+        #[link_name = "signal"]
+        fn set_handler(number: c_int, handler: usize) -> usize;
     }
-    env.arg(command.get_program()).args(command.get_args());
-    env
+
+    // SAFETY: `signal` is async-signal-safe, so it may run between `fork` and `exec`.
+    unsafe {
+        command.pre_exec(|| {
+            for number in [SIGHUP, SIGINT, SIGQUIT, SIGTERM] {
+                set_handler(number, SIG_DFL);
+            }
+            Ok(())
+        });
+    }
+    command
 }
 
 /// Returns the names of the existing clusters.

@@ -123,9 +123,13 @@ fn processes_by_ps(variable: &str) -> Vec<Pid> {
 
 #[cfg(test)]
 mod tests {
+    use std::process::{Child, Stdio};
+
     use kr_node::Profile;
 
     use super::*;
+
+    const WORKER_VARIABLE: &str = "IS_TEST_WORKER";
 
     fn cluster_dir(root: &Path, name: &str, ephemeral: bool) -> ClusterDir {
         let cluster_dir = ClusterDir::of(root, name);
@@ -135,18 +139,25 @@ mod tests {
         cluster_dir
     }
 
+    /// Starts a process of a run. It is this test program, because macOS hides the environment of system programs.
+    fn start_worker(run: &str) -> Child {
+        let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
+        command.arg("worker_waits_for_the_end_of_its_input").env(WORKER_VARIABLE, "1").env(RUN_VARIABLE, run);
+        command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().expect("the worker runs")
+    }
+
+    /// Entry point for `start_worker`.
     #[test]
-    #[cfg_attr(
-        target_os = "macos",
-        ignore = "macOS hides the environment of system programs such as `sleep`"
-    )]
+    fn worker_waits_for_the_end_of_its_input() {
+        if std::env::var_os(WORKER_VARIABLE).is_some() {
+            std::io::read_to_string(std::io::stdin()).expect("the input can be read");
+        }
+    }
+
+    #[test]
     fn ps_finds_only_the_processes_with_the_variable() {
         let run = format!("ps-{}", std::process::id());
-        let start = |value: &str| {
-            let mut command = Command::new("cat");
-            command.env(RUN_VARIABLE, value).stdin(std::process::Stdio::piped()).spawn().expect("cat runs")
-        };
-        let mut children = [start(&run), start(&format!("{run}0"))];
+        let mut children = [start_worker(&run), start_worker(&format!("{run}0"))];
         // A new process has no environment for a moment.
         let deadline = Instant::now() + Duration::from_secs(30);
         let mut found = Vec::new();
@@ -156,7 +167,7 @@ mod tests {
         assert_eq!(found, [Pid::from_child(&children[0])]);
         for child in &mut children {
             // Waiting closes the input.
-            child.wait().expect("cat ends");
+            child.wait().expect("the worker ends");
         }
     }
 
@@ -165,14 +176,7 @@ mod tests {
         let id = format!("id-{}", std::process::id());
         let states =
             ["run-1", "run-2"].map(|name| State::new(name.to_owned(), id.clone(), Profile::Fast, true));
-        let mut children = states.each_ref().map(|state| {
-            let mut command = Command::new("cat");
-            command
-                .env(RUN_VARIABLE, run_id(state))
-                .stdin(std::process::Stdio::piped())
-                .spawn()
-                .expect("cat runs")
-        });
+        let mut children = states.each_ref().map(|state| start_worker(&run_id(state)));
         // A new process has no environment for a moment.
         let deadline = Instant::now() + Duration::from_secs(30);
         while states.iter().any(|state| processes(&run_id(state)).is_empty()) {
@@ -180,7 +184,10 @@ mod tests {
         }
         end_processes(&states[0]).await;
         // Waiting closes the input, so a process that got no signal succeeds.
-        assert_eq!(children.each_mut().map(|child| child.wait().expect("cat ends").success()), [false, true]);
+        assert_eq!(
+            children.each_mut().map(|child| child.wait().expect("the worker ends").success()),
+            [false, true]
+        );
     }
 
     #[tokio::test]

@@ -280,7 +280,8 @@ mod tests {
 
     use super::*;
 
-    const LENGTH: u64 = 8 << 20;
+    /// Length of a file with two gaps. APFS may fill gaps of up to 16 MiB.
+    const LENGTH: u64 = 64 << 20;
 
     #[test]
     fn holes_of_indexes_and_segments_are_neither_counted_nor_read_nor_written() {

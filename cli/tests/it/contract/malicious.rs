@@ -18,8 +18,10 @@ use super::{TestRun, check_rule, check_rule_with_workers, cluster_commands, has_
 /// Timeout of the commands, for which none may wait. On an idle machine, each ends within 5 s.
 const TIME_LIMIT: Duration = Duration::from_secs(120);
 
-/// Memory limit of a process, in KiB for `ulimit -d`.
-const MEMORY_KIB: &str = "100000";
+/// Script that runs its arguments with 100,000 KiB of memory. macOS refuses a limit below the mapped address space, so
+/// only Linux checks the memory.
+const RUN_WITH_MEMORY_LIMIT: &str =
+    if cfg!(target_os = "linux") { r#"ulimit -d 100000 && exec "$@""# } else { r#"exec "$@""# };
 
 /// Text of eight bytes that clears the screen, reverses the reading direction and rings the bell.
 const MALICIOUS_TEXT: &[u8; 8] = b"\x1b[2J\xe2\x80\xae\x07";
@@ -111,8 +113,9 @@ fn run_with_limits(row: &Row, spoil: fn(&Seen<'_>, Vec<u8>) -> Reply) -> Result<
     let input = test.home.path().join("input");
     std::fs::write(&input, "a\nb\n").unwrap();
     let began = Instant::now();
-    let output = Command::new("sh")
-        .args(["-c", "ulimit -d \"$0\" && exec \"$@\"", MEMORY_KIB, env!("CARGO_BIN_EXE_kr")])
+    // Without the full path, the standard library forks this large process, which costs more than the command.
+    let output = Command::new("/bin/sh")
+        .args(["-c", RUN_WITH_MEMORY_LIMIT, "sh", env!("CARGO_BIN_EXE_kr")])
         .args(test.words(row.leaf, row.args, consent(row)))
         .env_clear()
         .envs([("HOME", test.home.path().as_os_str()), ("KR_PASSWORD", "geheim".as_ref())])

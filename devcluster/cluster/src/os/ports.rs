@@ -12,7 +12,8 @@ use socket2::{Domain, Protocol, Socket, Type};
 use crate::os::holder;
 use crate::plan::PortRule;
 
-/// Number of connections that the kernel completes before the node accepts them.
+/// Number of connections that the kernel completes before the node accepts them. The kernel silently lowers it to its
+/// own limit, which is 128 by default on macOS.
 pub(crate) const BACKLOG: i32 = 1024;
 /// Maximum number of ports to try.
 const TRIES: u16 = 1000;
