@@ -35,11 +35,7 @@ fn dead_broker_is_one_entry_that_fits_a_small_terminal() {
     user.done(&words("dev kill 3 --wait"));
     let printed =
         until_printed(&user, "doctor", "ERROR  broker 3 is down\n  30 partitions under-replicated\n");
-    // The disk of this machine may be full.
-    let lines = printed
-        .split("\n\n")
-        .filter(|part| !part.contains("nearly full"))
-        .flat_map(|part| part.lines().chain([""]));
+    let lines = printed.lines().chain([""]);
     assert!(lines.map(|line| line.len().div_ceil(80).max(1)).sum::<usize>() <= 24, "{printed}");
     assert_eq!(
         until_printed(&user, "doctor --all", "t29").matches("under-replicated partition ").count(),

@@ -93,8 +93,12 @@ impl Session {
         let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
         pty.resize(pty_process::Size::new(150, 200)).unwrap();
         let shell = pty_process::blocking::Command::new(shell).args(args).current_dir(&home);
-        let shell =
-            shell.env_clear().env("HOME", &home).env("PATH", path).env("TERM", "xterm").env("PS1", PROMPT);
+        let shell = shell
+            .env_clear()
+            .envs(super::environment(user.home.path()))
+            .env("PATH", path)
+            .env("TERM", "xterm")
+            .env("PS1", PROMPT);
         let terminal = vt100::Parser::new(150.try_into().unwrap(), 200.try_into().unwrap(), 0);
         let deadline = Instant::now() + Duration::from_secs(120);
         let (child, pty) = (shell.spawn(pts).expect("a shell runs"), Arc::new(pty));

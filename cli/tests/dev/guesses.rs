@@ -14,7 +14,7 @@ fn shell(user: &User, line: &str) -> Output {
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
     let mut shell = Command::new("sh");
     shell.args(["-c", &format!("echo k:v | {{ {line}; }}")]).current_dir(user.home.path());
-    shell.env_clear().env("HOME", user.home.path()).env("PATH", path).output().unwrap()
+    shell.env_clear().envs(super::environment(user.home.path())).env("PATH", path).output().unwrap()
 }
 
 fn expect_text(printed: &[u8], wanted: &str) -> Result<(), String> {

@@ -47,6 +47,7 @@ mod throttled_move;
 mod trace;
 mod waiting;
 
+use std::ffi::OsString;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::path::Path;
@@ -70,8 +71,7 @@ impl User {
 
     fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kr"));
-        command.args(args).env_clear().env("HOME", self.home.path());
-        command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
+        command.args(args).env_clear().envs(environment(self.home.path()));
         command
     }
 
@@ -134,6 +134,12 @@ impl Drop for User {
     fn drop(&mut self) {
         let _ = self.kr(&["dev", "down", "--all"]);
     }
+}
+
+/// Returns the variables of a user with this home directory. Their clusters do not report how full the machine's disk is.
+fn environment(home: &Path) -> [(&'static str, OsString); 3] {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    [("HOME", home.into()), ("PATH", path), ("KR_TEST_EMPTY_DISK", "1".into())]
 }
 
 fn text(bytes: &[u8]) -> String {
@@ -399,6 +405,21 @@ fn low_soft_limit_of_open_files_does_not_make_brokers_unreachable() {
         .output()
         .expect("sh runs");
     assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+}
+
+#[test]
+fn disk_of_a_test_cluster_is_empty_unlike_that_of_the_machine() {
+    for is_test_cluster in [true, false] {
+        let user = User::new();
+        let mut up = user.command(&words("dev up -d -n 1 --port 0"));
+        if !is_test_cluster {
+            up.env_remove("KR_TEST_EMPTY_DISK");
+        }
+        assert!(up.output().expect("kr runs").status.success());
+
+        let dir = user.item(&["logdir", "list"]);
+        assert_eq!(dir["usable_bytes"] == dir["total_bytes"], is_test_cluster, "{dir}");
+    }
 }
 
 #[test]

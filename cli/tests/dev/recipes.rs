@@ -27,7 +27,7 @@ fn shell(user: &User, script: &str) -> Command {
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap_or_default());
     let mut shell = Command::new("sh");
     shell.args(["-ec", script]).current_dir(user.home.path()).stdin(Stdio::null());
-    shell.env_clear().env("HOME", user.home.path()).env("PATH", path);
+    shell.env_clear().envs(super::environment(user.home.path())).env("PATH", path);
     shell
 }
 

@@ -112,8 +112,7 @@ fn steps(line: &str, brokers: &[&str]) -> Option<usize> {
     };
     let environment = Environment::of(Vec::<(String, String)>::new()).with_runtime(runtime);
     let exit = kr::run(words(&line).into_iter().map(Into::into), environment, io);
-    // The disk of this machine may be a finding.
-    Some(STEPS.take()).filter(|_| [0, 3].contains(&exit.0))
+    Some(STEPS.take()).filter(|_| exit.0 == 0)
 }
 
 #[test]

@@ -20,6 +20,9 @@ use crate::syncs::Syncs;
 /// Start of the unsynced data in a file that has none.
 const SYNCED: u64 = u64::MAX;
 
+/// Variable with which a disk reports its free space as its size. Tests set it, so that a full machine raises no alarm.
+const EMPTY_DISK_VARIABLE: &str = "KR_TEST_EMPTY_DISK";
+
 /// Defect of a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DiskDefect {
@@ -207,7 +210,10 @@ impl Disk for FaultyDisk {
 
     fn free_space(&self, path: &Path) -> io::Result<FreeSpace> {
         self.shared.check(path, Operation::Other)?;
-        let space = self.real.free_space(path)?;
+        let mut space = self.real.free_space(path)?;
+        if std::env::var_os(EMPTY_DISK_VARIABLE).is_some() {
+            space.total = space.usable;
+        }
         Ok(if self.shared.defect_of(path).is_some() { FreeSpace { usable: 0, ..space } } else { space })
     }
 

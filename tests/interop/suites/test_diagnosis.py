@@ -36,9 +36,10 @@ GROUP_FINDINGS = {
 }  # fmt: skip
 
 
-def setUpModule():
+def apache_cluster(**options):
     if is_disk_full():
         raise RuntimeError("every view would report the full disk of this machine: set TMPDIR to another disk")
+    return ApacheCluster("diagnosis", settings=SETTINGS, **options)
 
 
 def dev_cluster(*options):
@@ -159,7 +160,7 @@ def add_tests(case, release):
         if situation.causes_on_kafka_2 and release["version"].startswith("2."):
             situation = dataclasses.replace(situation, causes=situation.causes_on_kafka_2)
         if situation.apache and (release["mode"] == "kraft" or not situation.needs_kraft):
-            cluster = functools.partial(ApacheCluster, "diagnosis", **release, settings=SETTINGS, **situation.apache)
+            cluster = functools.partial(apache_cluster, **release, **situation.apache)
             setattr(case, f"test_{name}", lambda test, cluster=cluster, it=situation: check(test, cluster(), it))
 
 

@@ -44,8 +44,7 @@ fn used(imitation: &'static Imitation) -> Imitated {
 fn assert_healthy(service: &Imitated, unchecked: &str) {
     for view in VIEWS {
         let (code, printed) = service.run(view);
-        // The disk of this machine may be full.
-        assert!(code == 0 || printed.contains("nearly full"), "kr {view}: {printed}");
+        assert_eq!(code, 0, "kr {view}: {printed}");
         assert_eq!(printed.matches(unchecked).count(), 1, "kr {view}: {printed}");
         for wrong in ["error:", "warning:", "ZooKeeper", "kr migrate", "kr acl", "not checked"] {
             assert!(!printed.contains(wrong), "kr {view}: {printed}");
