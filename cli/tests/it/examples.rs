@@ -70,8 +70,13 @@ fn examples_are_not_wrapped() {
         let mut found = Vec::new();
         examples(leaf.command, &mut found);
         // Short lines fit anyway.
-        for (_, example) in found.iter().filter(|(_, example)| example.len() > 80) {
-            let help = super::kr(&leaf.path.split(' ').chain(["--help"]).collect::<Vec<_>>()).stdout;
+        found.retain(|(_, example)| example.len() > 80);
+        if found.is_empty() {
+            continue;
+        }
+
+        let help = super::kr(&leaf.path.split(' ').chain(["--help"]).collect::<Vec<_>>()).stdout;
+        for (_, example) in &found {
             assert!(help.contains(example), "{example}\n{help}");
         }
     }

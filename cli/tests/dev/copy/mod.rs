@@ -30,8 +30,11 @@ struct Clusters(User);
 impl Clusters {
     fn up(options: &str) -> Self {
         let clusters = Self(User::new());
+        // The default of 50 coordinators of each kind slows an unoptimised broker down.
+        let coordinators =
+            "--set offsets.topic.num.partitions=3 --set transaction.state.log.num.partitions=3";
         for name in ["new", "old"] {
-            clusters.done(&format!("dev up -d -n 1 --port 0 --name {name} {options}"));
+            clusters.done(&format!("dev up -d -n 1 --port 0 --name {name} {coordinators} {options}"));
         }
         clusters
     }

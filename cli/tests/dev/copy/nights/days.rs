@@ -76,7 +76,7 @@ impl Nights {
         let users: String = (0..4).map(|_| format!("k{}:{day}\n", self.rng.random_range(0..12))).collect();
         self.clusters.send("users -c old -K :", users);
 
-        // Each change happens at least twice in sixty nights.
+        // Each change happens at least twice in four weeks.
         let line = match day % 14 {
             1 => format!("group create console-{day} -t events --to latest --yes"),
             2 | 6 | 11 => "group reset app -t events -t orders --to latest --yes".to_owned(),

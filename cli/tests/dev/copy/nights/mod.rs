@@ -1,8 +1,8 @@
-//! Plays sixty nights of backups, to a cluster and to a weekly archive, and then restores the last archive. A night must exit
+//! Plays weeks of nightly backups, to a cluster and to a weekly archive, and then restores the last archive. A night must exit
 //! with 3 if the independent comparison in [`view`] finds a loss, and otherwise with 0.
 //!
-//! Both clusters keep records and segments for Kafka's seven days. The records of `events` have the timestamps of the last
-//! sixty days, and the default retention shrinks by a day each night, as if the clock had advanced.
+//! Both clusters keep records and segments for Kafka's seven days. The records of `events` have the timestamps of those
+//! weeks, and the default retention shrinks by a day each night, as if the clock had advanced.
 //!
 //! `KR_TEST_SEEDS=0..200` selects other seeds, and `KR_TEST_NIGHTS` another length. `KR_TEST_BROKERS=OLD,NEW` names two empty
 //! clusters on this machine to use instead of dev clusters.
@@ -29,6 +29,8 @@ use crate::{User, seeds, words};
 
 const DAY_MS: i64 = 86_400_000;
 const RETENTION_DAYS: i64 = 7;
+/// Number of nights. The short run also has each kind of loss, as `play` checks.
+const NIGHTS: i64 = if option_env!("KR_TEST_LONG").is_some() { 60 } else { 28 };
 
 const MIRROR: &str = "copy events orders users --from old --to new";
 
@@ -242,7 +244,7 @@ impl Nights {
 
 #[test]
 fn night_exits_with_3_exactly_if_something_is_lost() {
-    let nights = std::env::var("KR_TEST_NIGHTS").map_or(60, |count| count.parse().unwrap());
+    let nights = std::env::var("KR_TEST_NIGHTS").map_or(NIGHTS, |count| count.parse().unwrap());
     for seed in seeds(0..1) {
         println!("seed {seed}");
         Nights::start(seed, nights).play();

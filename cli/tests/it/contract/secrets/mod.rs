@@ -47,7 +47,7 @@ impl Machine {
     }
 
     fn run(&self, script: &str) -> Output {
-        let mut shell = Command::new("sh");
+        let mut shell = Command::new("/bin/sh");
         shell
             .args(["-ec", &format!("exec 2>&1\n{script}")])
             .current_dir(self.home.path())
