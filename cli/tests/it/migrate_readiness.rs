@@ -189,7 +189,9 @@ fn folder_keeps_the_layout_of_the_machines_for_scripts_and_services() {
     let start = "ExecStart=/srv/kafka/bin/kafka-server-start.sh /srv/kafka/config/controller.properties\n";
     assert!(service.contains("User=stream\n") && service.contains(start), "{service}");
     kr(&["migrate", "plan", &cluster.path("m"), "--report", &cluster.path("plan.yml")]);
-    for script in ["m/plan.sh", "m/rollback.sh", "plan.yml"].map(|name| cluster.read(name)) {
+    let playbook = cluster.read("plan.yml");
+    assert!(playbook.contains("exec sh ") && playbook.contains("/m/plan.sh"), "{playbook}");
+    for script in ["m/plan.sh", "m/rollback.sh"].map(|name| cluster.read(name)) {
         assert!(script.contains("${SSH_USER-ops}") && script.contains("${SERVICE_USER-stream}"), "{script}");
     }
 }

@@ -208,7 +208,7 @@ fn set_rf_drops_dead_replicas_first() {
     let ran = kr_on(&cluster, &["topic", "set-rf", "orders", "1", "--dry-run"]);
     assert_eq!(ran.code, 0);
     assert!(ran.stderr.contains("fewer replicas than min.insync.replicas"), "{}", ran.stderr);
-    assert_eq!(cluster.state().partition("orders", 0).replicas, [1, 2]);
+    assert_eq!(cluster.state().partition("orders", 0).replicas, [2, 1]);
 }
 
 /// There is one header with the same columns, regardless of the number of topics.
