@@ -5357,6 +5357,7 @@ module completions {
     --no-mouse                # Disable mouse support
     --read-only               # Refuse all changes, even if the context allows them
     --no-record               # Do not record this session
+    --migration: path         # Show the cluster and the progress of a migration, from the folder of `kr migrate prepare`
     --replay: path            # Replay a recording (.krs); press w on the screen to see where they are stored
     --at: string              # Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)
     --speed: string           # Replay speed, as a multiple of the original
@@ -7206,7 +7207,7 @@ module completions {
     --directory-throttle: string # Limit copies between log directories to this rate per broker
     --wave: string            # Number of partitions to move at the same time [default: all]
     --pause-on-urp            # Pause between waves while other partitions are under-replicated
-    --no-wait                 # Exit once the reassignment has started; not possible with throttles or --wave
+    --no-wait                 # Exit once the reassignment has started, and elect no leaders; not possible with throttles or --wave
     --interval: string        # Time between two checks
     --unsafe                  # Run a plan that is out of date, or that endangers the records of an offline partition
     --dry-run                 # Show what would change, without changing anything
@@ -8194,7 +8195,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Copy a built-in sample cluster to DIR/sample, and use it in place of your own
@@ -8203,8 +8204,8 @@ module completions {
     --ssh-user: string        # User of the login with ssh [default: as in your ssh configuration]
     --service-user: string    # User that runs Kafka [default: that of each service; kafka in the example services]
     --kafka-home: string      # Installation of Kafka, with its programs in bin [default: /opt/kafka]
-    --broker-file: string     # Settings file of a broker; {id} is replaced by the node id [default: /etc/kafka/server.properties]
-    --controller-file: string # Settings file of a controller [default: controller.properties beside that of a broker]
+    --broker-file: string     # Settings file of a broker; {id} is replaced by the node id [default: that of its service, or else /etc/kafka/server.properties]
+    --controller-file: string # Settings file of a controller [default: controller.properties in /etc/kafka, or beside --broker-file]
     --broker-service: string  # Systemd service of a broker; {id} is replaced by the node id [default: kafka]
     --controller-service: string # Systemd service of a controller [default: kafka-controller]
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
@@ -8266,7 +8267,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --output(-o): string@"nu-complete kr migrate status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -8322,7 +8323,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     --output(-o): string@"nu-complete kr migrate post output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -8388,7 +8389,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Use a built-in sample cluster in place of your own
@@ -8454,7 +8455,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Use a built-in sample cluster in place of your own
@@ -8515,7 +8516,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Use a built-in sample cluster in place of your own
@@ -8608,7 +8609,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate controllers fail_on" # Close the gate if a finding has at least this severity
@@ -8675,7 +8676,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate brokers fail_on" # Close the gate if a finding has at least this severity
@@ -8742,7 +8743,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate dual-write fail_on" # Close the gate if a finding has at least this severity
@@ -8809,7 +8810,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate finalize fail_on" # Close the gate if a finding has at least this severity
@@ -8876,7 +8877,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate clean-up fail_on" # Close the gate if a finding has at least this severity
@@ -8943,7 +8944,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate rollback-hybrid fail_on" # Close the gate if a finding has at least this severity
@@ -9010,7 +9011,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate rollback-handover fail_on" # Close the gate if a finding has at least this severity
@@ -9077,7 +9078,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate gate rollback-zookeeper fail_on" # Close the gate if a finding has at least this severity
@@ -9237,7 +9238,7 @@ module completions {
     --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
@@ -9325,10 +9326,10 @@ module completions {
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
-    --files: string           # Directory that `kr migrate config --out` wrote
     --logs: string            # Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
     --report: string          # Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script, FILE.yml as a playbook for Ansible
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --files: string           # Directory that `kr migrate config --out` wrote
     --output(-o): string@"nu-complete kr migrate rollback plan output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -9353,6 +9354,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
   def "nu-complete kr migrate rollback epoch output" [] {
@@ -9426,7 +9428,7 @@ module completions {
     --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
@@ -9493,7 +9495,7 @@ module completions {
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --dir: path               # Directory for the results of all runs
@@ -9566,6 +9568,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
   ]
 
   # Export the content of ZooKeeper to one document
