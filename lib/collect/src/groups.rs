@@ -98,7 +98,7 @@ pub(super) async fn offsets(
     }
     let wanted: Vec<_> = partitions.into_iter().map(|partition| (partition.clone(), at)).collect();
     let found = client.offsets_now(&wanted, isolation).await.into_iter();
-    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect_map()
+    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect()
 }
 
 /// Reads the first unread record of partitions with lag, for its timestamp and to recognize transaction markers.

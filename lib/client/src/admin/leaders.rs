@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::time::Duration;
 
-use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::all_results;
@@ -87,6 +86,6 @@ impl Client {
         results.extend(leaderless.into_iter().map(|name| (name.clone(), Err(no_leader(&name)))));
         let asked = by_leader.into_iter().map(|(leader, partitions)| ask(self.clone(), leader, partitions));
         results.extend(all_results(asked.collect()).await.into_iter().flatten());
-        results.into_iter().collect_map()
+        results.into_iter().collect()
     }
 }

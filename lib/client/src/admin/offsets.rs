@@ -134,7 +134,7 @@ impl Client {
             .ask_broker(broker, partitions.to_vec(), LookupRole::Debugger, wait)
             .await
             .into_iter()
-            .collect_map()
+            .collect()
     }
 
     /// Looks up positions on one broker as a consumer, without retries. The end offset is the high watermark. Fails for
@@ -146,7 +146,7 @@ impl Client {
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
         let wait = self.options().request_timeout.min(self.options().timeout);
         let asker = LookupRole::Consumer(IsolationLevel::ReadUncommitted);
-        self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await.into_iter().collect_map()
+        self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await.into_iter().collect()
     }
 
     fn find_offsets<'a>(
@@ -156,7 +156,7 @@ impl Client {
         limit: RetryLimit,
     ) -> BoxFuture<'a, FoundOffsets> {
         Box::pin(async move {
-            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect_map();
+            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
             let tries = RetryLoop::new(self, "look up offsets");
             self.learn_topics(partitions.keys()).await;
             let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);

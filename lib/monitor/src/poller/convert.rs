@@ -9,7 +9,6 @@ use kr_client::admin::{
 };
 use kr_client::{Error, ErrorClass};
 use kr_kafka::configs::MIN_ISR;
-use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::messages::metadata_response::{MetadataResponse, MetadataResponseTopic};
@@ -55,7 +54,7 @@ pub fn offsets(
         Ok(found) => found.offset.ok_or_else(|| UnknownReason::Failed("the broker reports no offset".into())),
         Err(error) => Err(gap(&error)),
     };
-    found.into_iter().map(|(partition, result)| (partition, known(result))).collect_map()
+    found.into_iter().map(|(partition, result)| (partition, known(result))).collect()
 }
 
 /// Returns the topics of a Metadata response. `asked` contains the requested names, or `None` for all topics. Unchanged

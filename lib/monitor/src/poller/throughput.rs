@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::admin::{OffsetSpec, TopicPartition};
-use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -129,5 +128,5 @@ async fn sizes_at(
     let topics: Vec<String> = topics.into_iter().map(str::to_owned).collect();
     let described = client.describe_log_dirs(&[broker], Some(&topics)).await.remove(&broker);
     let directories = described.ok_or_else(|| no_answer(broker))?.map_err(|error| convert::gap(&error))?;
-    Ok(directories.into_iter().flat_map(|directory| convert::directory(directory).replicas).collect_map())
+    Ok(directories.into_iter().flat_map(|directory| convert::directory(directory).replicas).collect())
 }
