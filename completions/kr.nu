@@ -8204,7 +8204,7 @@ module completions {
     --ssh-user: string        # User of the login with ssh [default: as in your ssh configuration]
     --service-user: string    # User that runs Kafka [default: that of each service; kafka in the example services]
     --kafka-home: string      # Installation of Kafka, with its programs in bin [default: /opt/kafka]
-    --broker-file: string     # Settings file of a broker; {id} is replaced by the node id [default: that of its service, or else /etc/kafka/server.properties]
+    --broker-file: string     # Settings file of a broker, needed if its service names none; {id} is replaced by the node id [default: /etc/kafka/server.properties]
     --controller-file: string # Settings file of a controller [default: controller.properties in /etc/kafka, or beside --broker-file]
     --broker-service: string  # Systemd service of a broker; {id} is replaced by the node id [default: kafka]
     --controller-service: string # Systemd service of a controller [default: kafka-controller]

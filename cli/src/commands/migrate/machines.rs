@@ -17,8 +17,8 @@ pub struct MachineArgs {
     /// Installation of Kafka, with its programs in bin [default: /opt/kafka]
     #[arg(long, value_name = "PATH", value_parser = parse_path)]
     kafka_home: Option<String>,
-    /// Settings file of a broker; {id} is replaced by the node id [default: that of its service, or else
-    /// /etc/kafka/server.properties]
+    /// Settings file of a broker, needed if its service names none; {id} is replaced by the node id
+    /// [default: /etc/kafka/server.properties]
     #[arg(long, value_name = "PATH", value_parser = parse_file)]
     broker_file: Option<String>,
     /// Settings file of a controller [default: controller.properties in /etc/kafka, or beside --broker-file]
