@@ -50,8 +50,8 @@ published!(CauseRow, "explain");
 /// of them is an alarm.
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let expected_denials = context.config.expectations.denied.clone();
-    let mut wanted = Wanted { expected_denials, connect: context.connect()?, ..Wanted::causes() };
+    let expectations = context.config.expectations.clone();
+    let mut wanted = Wanted { expectations, connect: context.connect()?, ..Wanted::causes() };
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
     let Reading { mut facts, gaps, excused } = Reading::of(&client, &wanted).await?;
     if let Some(id) = &facts.connect.other_cluster {
@@ -60,7 +60,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         ));
     }
     if let Some(name) = &args.name {
-        watch_group(&client, name, &mut facts).await?;
+        watch_group(&client, name, &mut facts, context).await?;
     }
     forget_expected_denials(&client, context);
 
@@ -128,7 +128,12 @@ impl<'a> Scope<'a> {
 }
 
 /// Watches the group that the user asks about even if it seems well, because one look can fall between two rebalances.
-async fn watch_group(client: &Client, name: &str, facts: &mut Facts) -> Result<(), CliError> {
+async fn watch_group(
+    client: &Client,
+    name: &str,
+    facts: &mut Facts,
+    context: &Context,
+) -> Result<(), CliError> {
     let seems_well = facts.groups.iter().any(|group| *group.id == *name && group.problem.is_none());
     // Event Hubs does not list groups without members.
     let may_be_unlisted =
@@ -138,7 +143,7 @@ async fn watch_group(client: &Client, name: &str, facts: &mut Facts) -> Result<(
     }
 
     let silent = facts.unreachable.keys().copied().collect();
-    let watched = GroupSurvey::new(client, &silent).watch_one(name).await?;
+    let watched = GroupSurvey::new(client, &silent, &context.config.expectations).watch_one(name).await?;
     if let Some(watched) = watched.filter(|watched| seems_well || !watched.topics.is_empty()) {
         facts.groups.retain(|group| group.id != watched.id);
         facts.groups.push(watched.into());

@@ -152,7 +152,11 @@ published!(Pulse, "pulse");
 
 /// Runs `kr pulse`.
 pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let options = PollOptions { connect: context.connect()?, ..PollOptions::new(context.client_options()?) };
+    let options = PollOptions {
+        connect: context.connect()?,
+        expectations: context.config.expectations.clone(),
+        ..PollOptions::new(context.client_options()?)
+    };
     if options.client.controllers {
         return Err(CliError::usage("controllers report no topics or groups")
             .hint("connect to a broker, or check the quorum with `kr doctor`"));

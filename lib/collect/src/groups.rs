@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use kr_health::{GroupEvidence, GroupObservation, MARKERS_MAX, NextRecord, Quotas, Since, stays_blocked};
 use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
@@ -23,6 +24,9 @@ const FIRST_RECORD_BYTES: usize = 256 * 1024;
 
 /// Age of an unread record from which it is compared with the retention of its topic.
 const OLD_AFTER_MS: i64 = 15_000;
+
+/// Time by which the clock of a producer may be ahead.
+const CLOCK_SKEW_MS: i64 = 60_000;
 
 /// Description of a group with its positions, which may be unavailable on their own.
 pub type GroupPositions = (GroupDescription, Result<Positions, Error>);
@@ -86,19 +90,34 @@ fn without_bounds(consumed: ConsumedPartitions) -> Positions {
     consumed.into_iter().map(|(partition, committed)| (partition, position(committed))).collect_map()
 }
 
-/// Looks up an offset in each partition, which may have none. Partitions whose lookup fails are left out.
-pub(super) async fn offsets(
+/// First offset of each partition since some time; `None` if nothing was written.
+pub(super) type FirstOffsets = BTreeMap<TopicPartition, Option<Offset>>;
+
+/// Looks up the first offset since each time in its partitions. A partition is left out if its lookup fails, or ends at a
+/// record from the future, which hides all later ones.
+pub(super) async fn first_offsets_since(
     client: &Client,
-    partitions: BTreeSet<&TopicPartition>,
-    at: OffsetSpec,
-    isolation: IsolationLevel,
-) -> BTreeMap<TopicPartition, Option<Offset>> {
-    if partitions.is_empty() {
-        return BTreeMap::new();
+    lookups: &BTreeMap<i64, BTreeSet<TopicPartition>>,
+) -> BTreeMap<i64, FirstOffsets> {
+    let future_ms = Timestamp::now().as_millisecond() + CLOCK_SKEW_MS;
+    let mut by_time = BTreeMap::new();
+    for (&since_ms, partitions) in lookups {
+        let offsets: &mut FirstOffsets = by_time.entry(since_ms).or_default();
+        if partitions.is_empty() {
+            continue;
+        }
+
+        let wanted: Vec<_> =
+            partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Timestamp(since_ms))).collect();
+        for (partition, found) in client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await {
+            if let Ok(found) = found
+                && found.timestamp_ms < Some(future_ms)
+            {
+                offsets.insert(partition, found.offset);
+            }
+        }
     }
-    let wanted: Vec<_> = partitions.into_iter().map(|partition| (partition.clone(), at)).collect();
-    let found = client.offsets_now(&wanted, isolation).await.into_iter();
-    found.filter_map(|(partition, found)| Some((partition, found.ok()?.offset))).collect()
+    by_time
 }
 
 /// Reads the first unread record of partitions with lag, for its timestamp and to recognize transaction markers.

@@ -7,6 +7,7 @@ mod groups;
 mod history;
 mod nodes;
 mod offered;
+mod overdue;
 mod readiness;
 mod throttles;
 mod transactions;
@@ -20,6 +21,7 @@ pub use groups::{
 };
 pub use history::history;
 pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};
+pub use overdue::find_overdue_records;
 pub use readiness::{added_replicas, is_isr_full, is_quorum_full};
 pub use throttles::ThrottleWatch;
 pub use transactions::{Survey, blocking_transactions};

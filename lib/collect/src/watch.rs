@@ -1,20 +1,23 @@
 //! Watches groups for a command that runs once. Each group is observed only as long as its verdict needs.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error, ErrorCode};
 use kr_maps::CollectMap;
-use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::{NodeId, Offset};
+use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep};
 
-use super::groups::{RecordLookup, add_group_facts, group_positions, offsets, read_next_records};
+use super::groups::{
+    FirstOffsets, RecordLookup, add_group_facts, first_offsets_since, group_positions, read_next_records,
+};
+use super::overdue::find_overdue_records;
 use kr_health::{
-    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupProblem, GroupSummary, Since, is_rebalancing,
-    needs_third_observation, rarely_committed_within_ms,
+    COMMITTED_WITHIN_MS, Expectations, GroupEvidence, GroupObservation, GroupSummary, LEFT_BEHIND_AFTER_MS,
+    Since, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
 };
 
 /// Limits for reading the first unread record of partitions with lag.
@@ -31,15 +34,16 @@ const RESTART_INTERVALS: usize = 4;
 const INTERVAL: Duration = Duration::from_millis(COMMITTED_WITHIN_MS.unsigned_abs());
 /// Number of groups in one round of requests.
 const BATCH: usize = 1_000;
-/// Period in which a write makes the lag of a group without members count as growing.
+/// Period in which a write makes a group without members worth watching for commits.
 const WRITTEN_WITHIN_MS: i64 = 60_000;
-/// The same while its unread records are too new for an alarm. A command should not wait because of a single burst.
+/// The same while its unread records are new. A command should not wait because of a single burst.
 const JUST_WRITTEN_MS: i64 = 10_000;
 
 /// Observations of groups by one command.
 pub struct GroupSurvey<'a> {
     client: &'a Client,
     silent: &'a BTreeSet<NodeId>,
+    expectations: Arc<Expectations>,
     /// Start by the system clock and by the monotonic one.
     began: (i64, Instant),
     /// Groups that could not be observed, with the errors.
@@ -48,10 +52,11 @@ pub struct GroupSurvey<'a> {
 
 impl<'a> GroupSurvey<'a> {
     /// Prepares observations. Leaders that are `silent` are not asked.
-    pub fn new(client: &'a Client, silent: &'a BTreeSet<NodeId>) -> Self {
+    pub fn new(client: &'a Client, silent: &'a BTreeSet<NodeId>, expectations: &Expectations) -> Self {
         Self {
             client,
             silent,
+            expectations: Arc::new(expectations.clone()),
             began: (Timestamp::now().as_millisecond(), Instant::now()),
             unread: Vec::new(),
         }
@@ -80,12 +85,17 @@ impl<'a> GroupSurvey<'a> {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
             // Suspects are watched after the last batch. The other groups are judged from this one observation.
             suspects.extend(self.take_suspects(&mut seen).await);
+            let has_limit =
+                |seen: &&mut GroupObservation| self.expectations.max_lag_of(&seen.group.id).is_some();
+            let mut with_limit: Vec<_> = seen.iter_mut().filter(has_limit).collect();
+            read_next_records(self.client, &mut with_limit, RECORDS).await;
+            find_overdue_records(self.client, &mut with_limit, &self.expectations).await;
 
             let mut cases: Vec<_> = seen
                 .into_iter()
                 .map(|seen| GroupEvidence {
                     is_provisional: !seen.group.members.is_empty(),
-                    ..GroupEvidence::of(seen.clone(), seen)
+                    ..self.evidence(seen)
                 })
                 .collect();
             add_group_facts(self.client, &mut cases).await;
@@ -109,8 +119,8 @@ impl<'a> GroupSurvey<'a> {
 
         let mut stopped: Vec<_> = observations.iter_mut().filter(|seen| is_stopped(seen)).collect();
         let (recent, just_written, ()) = tokio::join!(
-            self.first_offsets(&recent_lookups),
-            self.first_offsets(&just_written_lookups),
+            first_offsets_since(self.client, &recent_lookups),
+            first_offsets_since(self.client, &just_written_lookups),
             read_next_records(self.client, &mut stopped, RecordLookup { rounds: 4, ..RECORDS })
         );
 
@@ -126,18 +136,11 @@ impl<'a> GroupSurvey<'a> {
         suspects.collect()
     }
 
-    /// Looks up the first offset since each time in its partitions.
-    async fn first_offsets(
-        &self,
-        lookups: &BTreeMap<i64, BTreeSet<TopicPartition>>,
-    ) -> BTreeMap<i64, FirstOffsets> {
-        let mut found = BTreeMap::new();
-        for (at_ms, partitions) in lookups {
-            let at = OffsetSpec::Timestamp(*at_ms);
-            let isolation = IsolationLevel::ReadUncommitted;
-            found.insert(*at_ms, offsets(self.client, partitions.iter().collect(), at, isolation).await);
+    fn evidence(&self, seen: GroupObservation) -> GroupEvidence {
+        GroupEvidence {
+            expectations: Arc::clone(&self.expectations),
+            ..GroupEvidence::of(seen.clone(), seen)
         }
-        found
     }
 
     /// Observes groups again at intervals of `between`, each until it has a verdict. Returns their evidence with the first
@@ -147,10 +150,8 @@ impl<'a> GroupSurvey<'a> {
         first: Vec<GroupObservation>,
         between: Duration,
     ) -> Result<Vec<GroupEvidence>, Error> {
-        let mut cases: BTreeMap<String, GroupEvidence> = first
-            .into_iter()
-            .map(|seen| (seen.group.id.clone(), GroupEvidence::of(seen.clone(), seen)))
-            .collect_map();
+        let mut cases: BTreeMap<String, GroupEvidence> =
+            first.into_iter().map(|seen| (seen.group.id.clone(), self.evidence(seen))).collect_map();
 
         let mut done = Vec::new();
         for interval in 0..=INTERVALS_MAX {
@@ -168,10 +169,25 @@ impl<'a> GroupSurvey<'a> {
                 case.earlier = (interval > 0).then_some(previous);
             }
             self.watch_for(between, &mut cases).await?;
+
+            let mut newest: Vec<_> = cases.values_mut().map(|case| &mut case.second).collect();
+            find_overdue_records(self.client, &mut newest, &self.expectations).await;
+            for case in cases.values_mut() {
+                case.follow_backlog(|case| case.first.clone());
+            }
         }
 
         let mut newest: Vec<&mut GroupObservation> = done.iter_mut().map(|case| &mut case.second).collect();
         read_next_records(self.client, &mut newest, RECORDS).await;
+        for case in &mut done {
+            // If timestamps are out of order, only the records show a backlog.
+            if case.catch_up.is_none() {
+                case.follow_backlog(|case| case.oldest().clone());
+            }
+            if let Some(catch_up) = &mut case.catch_up {
+                catch_up.conclude();
+            }
+        }
         add_group_facts(self.client, &mut done).await;
         Ok(done)
     }
@@ -233,9 +249,6 @@ impl<'a> GroupSurvey<'a> {
     }
 }
 
-/// First offset of each partition since some time; `None` if nothing was written.
-type FirstOffsets = BTreeMap<TopicPartition, Option<Offset>>;
-
 /// Returns the time since which a write to a group without members counts, or before which members should have committed.
 fn recent_ms(seen: &GroupObservation) -> i64 {
     match seen.group.members.is_empty() {
@@ -244,12 +257,11 @@ fn recent_ms(seen: &GroupObservation) -> i64 {
     }
 }
 
-/// Returns true if a group has no members, and all its unread records are known to be too new for an alarm.
+/// Returns true if a group has no members, and all its unread records are known to be new.
 fn is_new_backlog(seen: &GroupObservation) -> bool {
     let oldest = Since::earliest(seen.positions.keys().filter_map(|at| seen.unread_since(at)));
     seen.group.members.is_empty()
-        && oldest
-            .is_some_and(|oldest| oldest.is_exact && seen.at_ms - oldest.at_ms < GroupProblem::ALARM_AFTER_MS)
+        && oldest.is_some_and(|oldest| oldest.is_exact && seen.at_ms - oldest.at_ms < LEFT_BEHIND_AFTER_MS)
 }
 
 /// Returns the partitions with lag, by a time that depends on their group.
@@ -266,17 +278,15 @@ fn lookups_at<'a>(
 }
 
 /// Returns true if one observation cannot clear a group: it rebalances, its members leave records unread, or it
-/// has none while records arrive. The last case is noted in the observation.
-fn is_suspect(seen: &mut GroupObservation, recent: &FirstOffsets) -> bool {
+/// has none while records arrive.
+fn is_suspect(seen: &GroupObservation, recent: &FirstOffsets) -> bool {
     if is_rebalancing(&seen.group.state) || seen.group.state == "NotReady" || !seen.orphaned().is_empty() {
         return true;
     }
     let mut lagging = seen.positions.iter().filter(|(_, at)| at.lag() > Some(0));
     let first = |partition| recent.get(partition).copied().flatten();
     if seen.group.members.is_empty() {
-        seen.times.written_ms =
-            lagging.any(|(partition, _)| first(partition).is_some()).then_some(recent_ms(seen));
-        return seen.times.written_ms.is_some();
+        return lagging.any(|(partition, _)| first(partition).is_some());
     }
     lagging.any(|(partition, at)| first(partition).is_none_or(|first| at.offset() < Some(first)))
 }
@@ -291,6 +301,7 @@ fn needs_more(case: &GroupEvidence, intervals: usize) -> bool {
     match intervals {
         0 => seen.may_change() || is_unsettled(seen),
         INTERVALS_MAX => false,
+        _ if case.may_yet_catch_up() => true,
         _ if case.stuck_rebalance().is_some() || seen.times.churn.describe_loop(seen.at_ms).is_some() => {
             false
         }
@@ -310,6 +321,6 @@ fn may_be_restarting(case: &GroupEvidence) -> bool {
     let starts = seen.positions.keys().filter_map(|partition| seen.unread_since(partition));
     let ages_ms: Vec<i64> =
         starts.filter(|since| since.is_exact).map(|since| seen.at_ms - since.at_ms).collect();
-    ages_ms.iter().any(|age_ms| *age_ms >= GroupProblem::ALARM_AFTER_MS)
+    ages_ms.iter().any(|age_ms| *age_ms >= LEFT_BEHIND_AFTER_MS)
         && ages_ms.iter().any(|age_ms| *age_ms < WRITTEN_WITHIN_MS)
 }

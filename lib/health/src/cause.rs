@@ -102,6 +102,8 @@ pub enum Subject {
 pub struct Cause {
     /// Kind of cause.
     pub kind: CauseKind,
+    /// Kind of problem that explains why a group is late.
+    pub explanation: Option<CauseKind>,
     /// Object in which it lies, such as `broker 3`. No other cause has the same kind and target.
     pub target: String,
     /// Severity. Information is no alarm, because a healthy cluster can show the same.
@@ -125,6 +127,7 @@ impl Cause {
     pub(crate) fn new(kind: CauseKind, target: impl Into<String>, title: impl Into<String>) -> Self {
         Self {
             kind,
+            explanation: None,
             target: target.into(),
             severity: Severity::Warning,
             title: title.into(),

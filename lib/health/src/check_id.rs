@@ -68,6 +68,7 @@ kr_text::named_enum! {
         LostRecords = "G06",
         BlockedGroup = "G07",
         AbandonedTopic = "G08",
+        LateGroup = "G09",
 
         FailedConnector = "C01",
         UnassignedConnector = "C02",

@@ -61,7 +61,7 @@ kr_text::named_enum! {
         BlockedGroup = "blocked-group",
         /// A group has members and unread records, but does not commit.
         StuckGroup = "stuck-group",
-        /// A group has no members, and its lag grows.
+        /// A group has no members, but unread records.
         StoppedGroup = "stopped-group",
         /// A group reads more slowly than producers write.
         SlowGroup = "slow-group",
@@ -77,6 +77,8 @@ kr_text::named_enum! {
         ZooKeeperDown = "zookeeper-down",
         /// The throttle of a reassignment is too low for the writes.
         ThrottledMove = "throttled-move",
+        /// A record has waited longer than the limit of its group.
+        LateGroup = "late-group",
     }
     /// Returns the name in output.
     pub fn name;
@@ -111,7 +113,7 @@ impl CauseKind {
             Throttle | SlowLink | SlowBroker => Family::Replication,
             UncleanElection | UnsteadyController => Family::Past,
             RebalanceLoop | StuckRebalance | LostRecords | ExpiringRecords | BlockedGroup | StuckGroup
-            | StoppedGroup | SlowGroup => Family::Group,
+            | StoppedGroup | SlowGroup | LateGroup => Family::Group,
             FailedConnector | IdleConnector => Family::Connector,
             DiskFailed | DiskFull | ControllerDiskLost | ControllerDown | NoOffsetsTopic | NoLeader
             | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate | ZooKeeperDown

@@ -39,9 +39,9 @@ pub use expectations::Expectations;
 pub use facts::{ConnectFacts, Facts};
 pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
-    GroupProblem, GroupSummary, GroupTimes, GroupVerdict, Habits, LagSample, MARKERS_MAX, NextRecord,
-    OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance, TopicLag,
-    is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
+    GroupProblem, GroupSummary, GroupTimes, GroupVerdict, LEFT_BEHIND_AFTER_MS, LagSample, Limit,
+    MARKERS_MAX, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance,
+    TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
 };
 pub use history::{BrokerEvent, BrokerStep, History};
 pub use kind::{CauseKind, Family};

@@ -58,19 +58,14 @@ pub trait CommandRunner: Send + Sync + 'static {
 /// Runs the poller and executes the tasks. Ends when the poller ends or a queue of requests is closed.
 pub async fn run(
     runner: Arc<dyn CommandRunner>,
-    client: Options,
+    options: PollOptions,
     mut polls: mpsc::UnboundedReceiver<PollerCommand>,
     mut tasks: mpsc::UnboundedReceiver<TaskCommand>,
     outbox: Outbox,
 ) {
     // Commands reach the poller through this loop, which must know when the Lab is displayed.
     let (to_poller, poller_commands) = mpsc::unbounded_channel();
-    let options = PollOptions {
-        adviser: runner.adviser(),
-        connect: runner.connect(),
-        migration: runner.migration(),
-        ..PollOptions::new(client.clone())
-    };
+    let client = options.client.clone();
     let polling = poller::run(options, poller_commands, outbox.cluster.clone());
     tokio::pin!(polling);
 

@@ -6,7 +6,7 @@
 use std::io;
 use std::sync::Arc;
 
-use kr_monitor::poller::PollerCommand;
+use kr_monitor::poller::{PollOptions, PollerCommand};
 use kr_monitor::recording::playback::PlaybackPosition;
 use kr_monitor::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore};
 use kr_monitor::snapshot::Time;
@@ -60,14 +60,15 @@ impl Session {
         let (polls, wanted_polls) = mpsc::unbounded_channel();
         let (tasks, wanted_tasks) = mpsc::unbounded_channel();
         let recorder = Recorder::record(model.recorded_state(), store, outbox.recorder.clone())?;
+        let options = PollOptions {
+            adviser: access.runner.adviser(),
+            connect: access.runner.connect(),
+            migration: access.runner.migration(),
+            expectations: access.settings.expectations.clone(),
+            ..PollOptions::new(access.client)
+        };
         let work = move || {
-            runtime.block_on(command_runner::run(
-                access.runner,
-                access.client,
-                wanted_polls,
-                wanted_tasks,
-                outbox,
-            ))
+            runtime.block_on(command_runner::run(access.runner, options, wanted_polls, wanted_tasks, outbox))
         };
         std::thread::Builder::new().name("kr-tui-poll".to_owned()).spawn(work)?;
         Ok(Self { inbox, polls, tasks, recorder })

@@ -158,9 +158,7 @@ pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
         (None, None) => cluster_state.group_track(id)?.report()?.verdict,
     };
     // Recordings of earlier releases have no summaries.
-    let is_note = cluster_state
-        .group_summary(id)
-        .is_some_and(|summary| !cluster_state.unrecorded.expectations.is_alarm(summary));
+    let is_note = cluster_state.group_summary(id).is_some_and(|summary| !summary.has_alarm());
 
     let (rank, word, tone) = match verdict {
         GroupVerdict::Stuck | GroupVerdict::Blocked | GroupVerdict::Slow | GroupVerdict::Dead if is_note => {

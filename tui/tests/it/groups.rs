@@ -88,7 +88,7 @@ impl Watch {
             GroupDescription { id, state, group_type: self.group_type, members, ..Default::default() };
         let positions = (0..).zip(committed).map(position).collect();
         let seen = self.history.observe(at.0, group, positions);
-        let reports = vec![report(self.history.add(seen))];
+        let reports = vec![report(self.history.add(seen, &Default::default()))];
         let seen = Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups));
         self.reports.push(Msg::Cluster(ClusterUpdate::Observed(seen.clone())));
         self.observe(seen);

@@ -62,9 +62,9 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
-    let expected_denials = context.config.expectations.denied.clone();
+    let expectations = context.config.expectations.clone();
     let mut reading =
-        Reading::of(&client, &Wanted { data, all_configs: true, expected_denials, topics: None, connect })
+        Reading::of(&client, &Wanted { data, all_configs: true, expectations, topics: None, connect })
             .await?;
     forget_expected_denials(&client, context);
     let ignored_note = context.config.expectations.apply(&mut reading.facts);

@@ -171,7 +171,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let mut report = Report::default();
     client.catch_up(&[]).await;
     let silent_brokers = unconfirmed::find_unconfirmed_state(&client).await.brokers;
-    let mut survey = GroupSurvey::new(&client, &silent_brokers);
+    let mut survey = GroupSurvey::new(&client, &silent_brokers, &context.config.expectations);
     let cases = survey.examine(&names, args.between).await?;
 
     let hidden = client.hidden(Listing::CommittedOffsets).await.map(|hidden| hidden.to_string());
@@ -211,7 +211,10 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> Explanation {
     let mut findings = case.findings();
     let verdict = case.verdict(&findings);
-    if context.config.expectations.adjust(&case.summary(), &mut findings) {
+    if findings.iter().any(|finding| case.is_expected(finding)) {
+        for finding in &mut findings {
+            finding.is_problem &= !case.is_expected(finding);
+        }
         context.note(&format!(
             "the context expects this of group {}, so it is only a note",
             case.second.group.id

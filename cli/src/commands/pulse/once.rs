@@ -92,7 +92,10 @@ async fn prepare_client(
     if let Ok(described) = &described {
         let client = client.clone();
         let brokers = described.brokers.clone();
-        early_groups.spawn(async move { diagnosis::all_groups(&client, &brokers, &BTreeSet::new()).await });
+        let expectations = Arc::clone(&context.config.expectations);
+        early_groups.spawn(async move {
+            diagnosis::all_groups(&client, &brokers, &BTreeSet::new(), &expectations).await
+        });
     }
 
     // The client caches this check of the user's rights, which `search` needs later.
@@ -160,7 +163,10 @@ async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: J
         }
         match early_groups.join_next().await {
             Some(Ok(groups)) => groups,
-            _ => diagnosis::all_groups(client, cluster.brokers(), &silent).await,
+            _ => {
+                diagnosis::all_groups(client, cluster.brokers(), &silent, &cluster.unrecorded.expectations)
+                    .await
+            }
         }
     };
     let (hidden, nodes, transactions, groups) = tokio::join!(

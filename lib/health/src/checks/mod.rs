@@ -7,7 +7,7 @@ pub(crate) mod tests;
 use crate::facts::Facts;
 use crate::problems::{
     blocked_group, connectors, expiring_certificate, expiring_records, failed_disk, full_disk,
-    hanging_transaction, lost_records, lost_zookeeper, rebalance_loop, slow_group, stopped_group,
+    hanging_transaction, late_group, lost_records, lost_zookeeper, rebalance_loop, slow_group, stopped_group,
     stuck_group, stuck_rebalance, throttled_move,
 };
 pub use crate::symptoms::check::{Check, Finding};
@@ -25,6 +25,7 @@ const OF_PROBLEMS: &[Check] = &[
     full_disk::FILLING,
     expiring_certificate::CHECK,
     lost_zookeeper::CHECK,
+    late_group::CHECK,
     stuck_group::CHECK,
     slow_group::CHECK,
     stopped_group::CHECK,

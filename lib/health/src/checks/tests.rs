@@ -248,6 +248,7 @@ pub(crate) const CASES: &[Case] = &[
     ("G05", |f| f.groups.push(group(ExpiringRecords).into())),
     ("G06", |f| f.groups.push(group(LostRecords).into())),
     ("G07", |f| f.groups.push(group(BlockedGroup).into())),
+    ("G09", |f| f.groups.push(group(LateGroup).into())),
     ("G08", |f| {
         let topic = TopicLag {
             topic: "old".into(),
@@ -290,6 +291,7 @@ pub(crate) fn group(kind: CauseKind) -> GroupSummary {
         topics: Vec::new(),
         stuck: None,
         problem,
+        other_problems: Vec::new(),
     }
 }
 

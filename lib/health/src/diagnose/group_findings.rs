@@ -6,9 +6,10 @@ use kr_text::shell::option;
 use crate::group::finding::{FindingId, GroupFinding, names, note};
 use crate::group::progress::{commits_rarely, left_behind};
 use crate::group::rebalance::{members_changed, rebalancing, reconciling};
-use crate::group::{GroupEvidence, GroupVerdict, quota};
+use crate::group::{GroupAlarms, GroupEvidence, GroupVerdict, Since, quota};
 use crate::problems::{
-    blocked_group, expiring_records, lost_records, rebalance_loop, slow_group, stopped_group, stuck_group,
+    blocked_group, expiring_records, late_group, lost_records, rebalance_loop, slow_group, stopped_group,
+    stuck_group,
 };
 
 /// Rules in the order of their findings.
@@ -28,6 +29,7 @@ const RULES: &[fn(&GroupEvidence) -> Option<GroupFinding>] = &[
     blocked_group::find,
     stuck_group::find,
     slow_group::find,
+    late_group::catching_up,
     slow_group::behind,
     quota::find,
     commits_rarely,
@@ -55,10 +57,81 @@ const EFFECTS_OF_LOOP: &[FindingId] = &[
     FindingId::Stuck,
     FindingId::Slow,
 ];
+/// Findings whose only harm is that records wait.
+const DELAYS: &[FindingId] = &[FindingId::Blocked, FindingId::Stuck, FindingId::NoMembers, FindingId::Slow];
+/// Findings about records that retention deletes.
+const RETENTION: &[FindingId] = &[FindingId::OutOfRange, FindingId::Expiring];
 
 impl GroupEvidence {
-    /// Derives all findings, problems first.
+    /// Derives all findings: alarms, then other problems, then the rest.
     pub fn findings(&self) -> Vec<GroupFinding> {
+        self.without_ignored_topics().findings_and_alarms().0
+    }
+
+    /// Returns true if the context excuses a problem: it ignores the group, or allows its delay.
+    pub fn is_expected(&self, finding: &GroupFinding) -> bool {
+        let id = &self.second.group.id;
+        let is_allowed = self.expectations.max_lag_of(id).is_some()
+            && DELAYS.contains(&finding.id)
+            && late_group::alarm(self).is_none();
+        finding.is_problem && (is_allowed || self.expectations.ignores_group(id))
+    }
+
+    pub(super) fn findings_and_alarms(&self) -> (Vec<GroupFinding>, GroupAlarms) {
+        let id = &self.second.group.id;
+        let mut found = self.apply_rules();
+        let mut alarms = GroupAlarms::default();
+
+        if !self.expectations.ignores_group(id) {
+            alarms.retention = self.raise_retention_alarms(&mut found);
+            alarms.late = late_group::alarm(self);
+            found.splice(0..0, alarms.late.as_ref().and_then(|late| late_group::finding(self, late)));
+        }
+        if let Some(stopped) = found.iter_mut().find(|finding| finding.id == FindingId::NoMembers) {
+            stopped.advice = self.with_declare_hint(&stopped.advice);
+        }
+
+        found.sort_by_key(|finding| (!finding.is_alarm, !finding.is_problem));
+        (found, alarms)
+    }
+
+    /// Adds the command that declares a limit to some advice, if the group has neither members nor such a limit.
+    pub(super) fn with_declare_hint(&self, advice: &str) -> String {
+        let group = &self.second.group;
+        if group.members.is_empty() && self.expectations.describe_group(&group.id).is_none() {
+            format!("{advice}; {}", self.expectations.declare_hint(&group.id))
+        } else {
+            advice.to_owned()
+        }
+    }
+
+    /// Makes the findings about retention alarms unless the group may be forgotten, and adds those that have just ended.
+    /// Returns each with the last time at which it was true.
+    fn raise_retention_alarms(&self, found: &mut Vec<GroupFinding>) -> Vec<(GroupFinding, i64)> {
+        let now_ms = self.second.at_ms;
+        let mut alarms = Vec::new();
+        for &id in RETENTION {
+            let current = found.iter_mut().find(|finding| finding.id == id && finding.is_problem);
+            let earlier = self.earlier_alarms.recent_retention(now_ms).find(|(finding, _)| finding.id == id);
+
+            if let Some(current) = current
+                && (self.is_in_use() || late_group::limit(self).is_some())
+            {
+                current.is_alarm = true;
+                alarms.push((current.clone(), now_ms));
+            } else if let Some((earlier, true_ms)) = earlier {
+                let ago = Since { at_ms: *true_ms, is_exact: true }.describe(now_ms);
+                let mut past = GroupFinding { is_problem: false, ..earlier.clone() };
+                past.evidence.insert(0, format!("last seen {ago} ago; the alarm lasts for five minutes"));
+                found.retain(|finding| finding.id != id);
+                found.push(past);
+                alarms.push((earlier.clone(), *true_ms));
+            }
+        }
+        alarms
+    }
+
+    fn apply_rules(&self) -> Vec<GroupFinding> {
         let mut found: Vec<GroupFinding> = RULES.iter().filter_map(|rule| rule(self)).collect();
         if self.is_provisional {
             found.retain(|finding| !NEED_COMPARISON.contains(&finding.id));
@@ -73,8 +146,6 @@ impl GroupEvidence {
         } else if has(FindingId::RebalanceLoop) {
             found.retain(|finding| !EFFECTS_OF_LOOP.contains(&finding.id));
         }
-
-        found.sort_by_key(|finding| !finding.is_problem);
         found
     }
 
@@ -120,7 +191,7 @@ fn hidden_topics(case: &GroupEvidence) -> Option<GroupFinding> {
 }
 
 fn abandoned_topics(case: &GroupEvidence) -> Option<GroupFinding> {
-    let topics: Vec<String> = case.abandoned_topics().into_iter().map(str::to_owned).collect();
+    let topics: Vec<String> = case.second.times.abandoned.iter().map(ToString::to_string).collect();
     let selection: Vec<String> = topics.iter().map(|topic| option("--topic", topic)).collect();
     let advice = format!(
         "their lag counts until you delete the offsets: `kr offset delete {} {}`",

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use kr_client::admin::{Position, TopicPartition, TotalLag};
 
+use crate::group::alarms::LateAlarm;
 use crate::group::progress::left_behind;
 use crate::group::{
-    FindingId, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, OffsetSums, Since, TopicLag,
+    FindingId, GroupAlarms, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, OffsetSums, Since,
+    TopicLag,
 };
 use crate::kind::CauseKind;
-use crate::problems::declaration::Harm;
-use crate::problems::stopped_group;
 
 /// Number of lines of evidence that a problem takes from each finding.
 const EVIDENCE_PER_FINDING: usize = 2;
@@ -31,26 +31,62 @@ fn distinct_evidence<'a>(findings: impl Iterator<Item = &'a GroupFinding>) -> Ve
 impl GroupEvidence {
     /// Judges the group.
     pub fn summary(&self) -> GroupSummary {
+        self.summary_and_alarms().0
+    }
+
+    pub(crate) fn summary_and_alarms(&self) -> (GroupSummary, GroupAlarms) {
         let seen = &self.second;
-        let findings = self.findings();
+        let judged = self.without_ignored_topics();
+        let (findings, alarms) = judged.findings_and_alarms();
 
         // Consumers that crash on a record also hold up rebalances. The record is the cause.
-        let stuck = if left_behind(self).is_empty() { self.stuck_rebalance() } else { None };
-        GroupSummary {
+        let stuck = if left_behind(&judged).is_empty() { self.stuck_rebalance() } else { None };
+        let (explaining, standalone): (Vec<_>, Vec<_>) =
+            ranked(&findings).into_iter().partition(|(kind, _)| explanation_words(*kind).is_some());
+        let mut explanation =
+            stuck.as_ref().map(GroupProblem::of_rebalance).or_else(|| judged.problem(&explaining));
+
+        let mut problems: Vec<GroupProblem> =
+            standalone.into_iter().filter_map(|found| judged.problem(&[found])).collect();
+        if let (Some(alarm), Some(late)) = (&alarms.late, problems.first_mut()) {
+            self.explain(late, alarm, explanation.take());
+        }
+        problems.extend(explanation);
+
+        let mut problems = problems.into_iter();
+        let summary = GroupSummary {
             id: seen.group.id.as_str().into(),
             at_ms: seen.at_ms,
             state: seen.group.state.clone(),
             members: seen.group.members.len(),
             verdict: self.verdict(&findings),
             topics: self.lag_by_topic(),
-            problem: stuck.as_ref().map(GroupProblem::of_rebalance).or_else(|| self.problem(&findings)),
+            problem: problems.next(),
+            other_problems: problems.collect(),
             stuck,
-        }
+        };
+        (summary, alarms)
+    }
+
+    /// Adds the explanation to the problem of a late group.
+    fn explain(&self, late: &mut GroupProblem, alarm: &LateAlarm, explanation: Option<GroupProblem>) {
+        late.stalled = alarm.partitions.iter().take(STALLED_MAX).cloned().collect();
+        let Some(explanation) = explanation else {
+            // Programs that select the older kinds must see every late group.
+            let has_members = !self.second.group.members.is_empty();
+            late.explanation = Some(if has_members { CauseKind::SlowGroup } else { CauseKind::StoppedGroup });
+            return;
+        };
+
+        late.explanation = Some(explanation.kind);
+        late.reason = explanation.reason.or_else(|| explanation_words(explanation.kind).map(str::to_owned));
+        late.evidence.extend(explanation.evidence);
+        late.advice = explanation.advice;
     }
 
     fn lag_by_topic(&self) -> Vec<TopicLag> {
         let seen = &self.second;
-        let abandoned = self.abandoned_topics();
+        let abandoned = &seen.times.abandoned;
         let now = Since { at_ms: seen.at_ms, is_exact: true };
 
         let of_topic = |positions: &[(&TopicPartition, &Position)]| {
@@ -72,10 +108,9 @@ impl GroupEvidence {
         positions.chunk_by(|(one, _), (other, _)| one.topic == other.topic).map(of_topic).collect()
     }
 
-    /// Returns the most important problem, with the evidence of all.
-    fn problem(&self, findings: &[GroupFinding]) -> Option<GroupProblem> {
+    /// Returns the problem of the first finding, with the evidence of all.
+    fn problem(&self, ranked: &[(CauseKind, &GroupFinding)]) -> Option<GroupProblem> {
         let seen = &self.second;
-        let ranked = self.ranked(findings);
         let &(kind, finding) = ranked.first()?;
 
         // A slow group lags even in the partitions in which it makes progress.
@@ -85,47 +120,48 @@ impl GroupEvidence {
                 && (kind == CauseKind::SlowGroup || !self.has_moved(partition))
         };
         let stalled: Vec<&TopicPartition> = self.read_partitions().filter(is_affected).collect();
-        let mut wait_starts: Vec<Since> =
-            stalled.iter().filter_map(|partition| seen.unread_since(partition)).collect();
-        if finding.id == FindingId::NotReady {
-            wait_starts.push(seen.times.state);
-        }
-        let oldest = Since::earliest(wait_starts);
+        let oldest = Since::earliest(stalled.iter().filter_map(|partition| seen.unread_since(partition)));
 
         let mut evidence = distinct_evidence(ranked.iter().map(|(_, finding)| *finding));
         if let (CauseKind::StoppedGroup | CauseKind::SlowGroup, Some(oldest)) = (kind, oldest) {
             evidence.push(format!("the oldest unread record is {} old", oldest.describe(seen.at_ms)));
         }
 
-        let harm = Harm { case: self, finding, waited_ms: oldest.map(|oldest| seen.at_ms - oldest.at_ms) };
-        // Each kind of problem has its own rule for the harm that raises an alarm.
-        let is_alarm = finding.is_problem && (kind.problem().group.as_ref()?.is_alarm)(&harm);
+        // The finding about missing members has the hint, but another one may come first.
+        let lacks_hint = ranked[1..].iter().any(|(_, other)| other.id == FindingId::NoMembers);
         Some(GroupProblem {
-            kind,
-            is_alarm,
-            evidence,
             stalled: stalled.into_iter().take(STALLED_MAX).cloned().collect(),
             reason: finding.reason.clone(),
-            advice: Some(finding.advice.clone()),
+            advice: Some(if lacks_hint {
+                self.with_declare_hint(&finding.advice)
+            } else {
+                finding.advice.clone()
+            }),
+            ..GroupProblem::new(kind, finding.is_alarm, evidence)
         })
     }
+}
 
-    /// Returns the findings that the diagnosis of the cluster reports, with their kinds, the most important first.
-    fn ranked<'a>(&self, findings: &'a [GroupFinding]) -> Vec<(CauseKind, &'a GroupFinding)> {
-        let mut ranked = Vec::new();
-        // A note counts if it explains something.
-        for finding in findings.iter().filter(|finding| finding.is_problem || finding.reason.is_some()) {
-            if finding.id == FindingId::NoMembers && !stopped_group::is_noteworthy(self) {
-                continue;
-            }
-            for kind in CauseKind::ALL {
-                let Some(rule) = &kind.problem().group else { continue };
-                let place = rule.findings.iter().position(|id| *id == finding.id);
-                ranked.extend(place.map(|place| (kind, place, finding)));
-            }
+fn explanation_words(kind: CauseKind) -> Option<&'static str> {
+    kind.problem().group.as_ref()?.explanation
+}
+
+/// Returns the findings that the diagnosis of the cluster reports, with their kinds, the most important first.
+fn ranked(findings: &[GroupFinding]) -> Vec<(CauseKind, &GroupFinding)> {
+    let mut ranked = Vec::new();
+    // A note counts if it explains something.
+    for finding in
+        findings.iter().filter(|finding| finding.is_alarm || finding.is_problem || finding.reason.is_some())
+    {
+        for kind in CauseKind::ALL {
+            let Some(rule) = &kind.problem().group else { continue };
+            let place = rule.findings.iter().position(|id| *id == finding.id);
+            ranked.extend(place.map(|place| (kind, place, finding)));
         }
-
-        ranked.sort_by_key(|(kind, place, finding)| (!finding.is_problem, kind.problem().rank, *place));
-        ranked.into_iter().map(|(kind, _, finding)| (kind, finding)).collect()
     }
+
+    ranked.sort_by_key(|(kind, place, finding)| {
+        (!finding.is_alarm, !finding.is_problem, kind.problem().rank, *place)
+    });
+    ranked.into_iter().map(|(kind, _, finding)| (kind, finding)).collect()
 }

@@ -1,4 +1,5 @@
-//! Assigns the problems of groups to their causes. A group is blamed only if the cluster lets it read and commit.
+//! Assigns the problems of groups to their causes. A note becomes an effect of what keeps the group from reading or
+//! committing. An alarm stays, whatever has caused it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,7 +18,7 @@ use crate::group::{GroupProblem, GroupSummary};
 use crate::kind::CauseKind;
 
 /// Group that may suffer from a cause in the cluster.
-struct Patient<'a> {
+struct DelayedGroup<'a> {
     id: &'a Arc<str>,
     kind: Option<CauseKind>,
     stalled: Vec<TopicPartition>,
@@ -28,80 +29,91 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
     let topics: BTreeMap<&str, &Topic> =
         facts.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
 
-    let mut to_blame = Vec::new();
+    let mut own_causes = Vec::new();
     for group in &facts.groups {
-        let kind = group.problem.as_ref().map(|problem| problem.kind);
-        let patient = Patient { id: &group.id, kind, stalled: suspects(group, &topics) };
-        if kind.is_none() && patient.stalled.is_empty() {
-            continue;
-        }
-        if !add_to_effects(facts, &topics, &patient, causes) {
-            to_blame.push(group);
+        // Retention deletes records, whatever else is wrong.
+        let delay = group
+            .problems()
+            .find(|problem| !matches!(problem.kind, CauseKind::LostRecords | CauseKind::ExpiringRecords));
+        let stalled =
+            delay.map_or_else(|| unmeasured_partitions(group, &topics), |delay| delay.stalled.clone());
+        let delayed = DelayedGroup { id: &group.id, kind: delay.map(GroupProblem::behaviour), stalled };
+        let may_be_blocked = delay.is_some() || !delayed.stalled.is_empty();
+        let blocker = if may_be_blocked { add_to_effects(facts, &topics, &delayed, causes) } else { None };
+
+        for problem in group.problems() {
+            let Some(mut cause) = of_group(&group.id, problem) else { continue };
+            match &blocker {
+                // The advice would blame the members.
+                Some(blocker) if problem.kind == CauseKind::LateGroup => {
+                    cause.next = vec![format!("first solve this: {blocker}")];
+                }
+                Some(_) if delay == Some(problem) => continue,
+                _ => {}
+            }
+            own_causes.push((group, cause));
         }
     }
     for id in &facts.unread_groups {
-        add_to_effects(facts, &topics, &Patient { id, kind: None, stalled: Vec::new() }, causes);
+        add_to_effects(facts, &topics, &DelayedGroup { id, kind: None, stalled: Vec::new() }, causes);
     }
 
     // Of the groups without members, the one that stopped last is the least likely to be forgotten.
-    to_blame.sort_by_cached_key(|group| {
-        let is_stopped =
-            group.problem.as_ref().is_some_and(|problem| problem.kind == CauseKind::StoppedGroup);
+    own_causes.sort_by_cached_key(|(group, cause)| {
+        let is_stopped = cause.kind == CauseKind::StoppedGroup;
         Reverse(if is_stopped { group.unread_since().map(|since| since.at_ms) } else { None })
     });
-    causes.extend(to_blame.into_iter().filter_map(|group| of_group(&group.id, group.problem.as_ref()?)));
+    causes.extend(own_causes.into_iter().map(|(_, cause)| cause));
 }
 
-/// Adds a group to the causes that block it. Returns false if there is none.
+/// Adds a group to the causes that block it. Returns the title of the first one.
 fn add_to_effects(
     facts: &Facts,
     topics: &BTreeMap<&str, &Topic>,
-    patient: &Patient<'_>,
+    delayed: &DelayedGroup<'_>,
     causes: &mut [Cause],
-) -> bool {
-    // Retention deletes records, whatever else is wrong.
-    if matches!(patient.kind, Some(CauseKind::LostRecords | CauseKind::ExpiringRecords)) {
-        return false;
-    }
-
-    let broken = broken_partitions(facts, topics, patient.id, &patient.stalled);
+) -> Option<String> {
+    let broken = broken_partitions(facts, topics, delayed.id, &delayed.stalled);
     let blocks = |cause: &&mut Cause| match cause.kind {
         CauseKind::HangingTransaction => {
-            patient.kind == Some(CauseKind::BlockedGroup)
-                && patient.stalled.iter().any(|at| cause.scope.has(at))
+            delayed.kind == Some(CauseKind::BlockedGroup)
+                && delayed.stalled.iter().any(|at| cause.scope.has(at))
         }
-        CauseKind::FailedConnector | CauseKind::IdleConnector => cause.scope.groups.contains(patient.id),
-        CauseKind::BrokerCutOff if is_left_with_old_leader(cause, topics, patient) => true,
+        CauseKind::FailedConnector | CauseKind::IdleConnector => cause.scope.groups.contains(delayed.id),
+        CauseKind::BrokerCutOff if is_left_with_old_leader(cause, topics, delayed) => true,
+        // Nobody tries to read.
+        _ if delayed.kind == Some(CauseKind::StoppedGroup) => false,
         _ => broken.iter().any(|at| cause.scope.has(at)),
     };
 
-    let mut is_blocked = false;
+    let mut blocker = None;
     for cause in causes.iter_mut().filter(blocks) {
-        cause.effects.blocked_groups += usize::from(cause.scope.groups.insert(Arc::clone(patient.id)));
-        cause.scope.checks.extend(patient.kind.into_iter().flat_map(|kind| kind.problem().checks));
-        is_blocked = true;
+        cause.effects.blocked_groups += usize::from(cause.scope.groups.insert(Arc::clone(delayed.id)));
+        cause.scope.checks.extend(delayed.kind.into_iter().flat_map(|kind| kind.problem().checks));
+        blocker.get_or_insert_with(|| cause.title.clone());
     }
-    is_blocked
+    blocker
 }
 
 /// Returns true if a group stands still only in partitions that a cut-off broker used to lead. That broker does not know
 /// that it was replaced, so its consumers stay with it and get no new records.
-fn is_left_with_old_leader(cause: &Cause, topics: &BTreeMap<&str, &Topic>, patient: &Patient<'_>) -> bool {
+fn is_left_with_old_leader(
+    cause: &Cause,
+    topics: &BTreeMap<&str, &Topic>,
+    delayed: &DelayedGroup<'_>,
+) -> bool {
     let was_its_own = |at: &TopicPartition| {
         let partition = topics.get(&*at.topic).and_then(|topic| topic.partition(at.partition));
         let preferred = partition.and_then(|partition| partition.replicas.first());
         preferred.is_some_and(|id| cause.scope.nodes.contains(id))
     };
-    patient.kind == Some(CauseKind::StuckGroup)
-        && !patient.stalled.is_empty()
-        && patient.stalled.iter().all(was_its_own)
+    delayed.kind == Some(CauseKind::StuckGroup)
+        && !delayed.stalled.is_empty()
+        && delayed.stalled.iter().all(was_its_own)
 }
 
-/// Returns the partitions in which a group makes no progress, or else those of the topics whose lag could not be read.
-fn suspects(group: &GroupSummary, topics: &BTreeMap<&str, &Topic>) -> Vec<TopicPartition> {
-    if let Some(problem) = &group.problem {
-        return problem.stalled.clone();
-    }
+/// Returns the partitions of the topics whose lag could not be read.
+fn unmeasured_partitions(group: &GroupSummary, topics: &BTreeMap<&str, &Topic>) -> Vec<TopicPartition> {
     let unknown = group
         .topics
         .iter()
@@ -144,6 +156,8 @@ fn of_group(id: &Arc<str>, problem: &GroupProblem) -> Option<Cause> {
 
     let mut cause =
         Cause::new(problem.kind, name, title).because(problem.evidence.iter().cloned()).then(next);
+    cause.explanation = problem.explanation;
+    cause.scope.checks.extend(problem.behaviour().problem().checks);
     cause.scope.groups.insert(Arc::clone(id));
     for partition in &problem.stalled {
         cause.scope.add(partition);

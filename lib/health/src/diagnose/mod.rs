@@ -5,6 +5,7 @@
 mod group_findings;
 mod group_summary;
 mod groups;
+mod ignored;
 mod replicas;
 mod subject;
 #[cfg(test)]

@@ -13,8 +13,6 @@ use super::{GroupObservation, is_rebalancing};
 const FORGOTTEN_AFTER_MS: i64 = 360_000;
 /// Time within which two rounds are too fast for a deployment and its rollback. Also the time for which a change is recent.
 const FAST_MS: i64 = 30_000;
-/// Shortest time in which an autoscaler adds a member and removes one.
-const SCALING_MS: i64 = 60_000;
 /// Number of slower rounds, or of rebalances without a change of members, that make a loop.
 const REPEATS: u32 = 3;
 
@@ -61,7 +59,10 @@ impl Churn {
         // A batch job is no loop: all its members leave, and they have done their work.
         let has_worked = churn.has_committed || now.total().exact() == Some(0);
         let have_all_left = !members_before.is_empty() && members_before.is_disjoint(&members_now);
-        if have_all_left && has_worked {
+        // Two processes with one `group.instance.id` replace each other without a pause.
+        let is_static =
+            !members_now.is_empty() && now.group.members.iter().all(|member| member.instance_id.is_some());
+        if have_all_left && has_worked && !is_static {
             return Self::default();
         }
 
@@ -103,11 +104,6 @@ impl Churn {
     /// Returns true if a loop may have begun, so that the group should be observed often.
     pub(crate) fn is_recent(&self, now_ms: i64) -> bool {
         self.has_changed(FAST_MS, now_ms)
-    }
-
-    /// Returns true if the rounds follow each other faster than an autoscaler acts.
-    pub(crate) fn is_fast(&self) -> bool {
-        self.repeats >= REPEATS || self.period_ms < SCALING_MS
     }
 
     /// Describes the loop, if the group is in one.

@@ -1,12 +1,14 @@
 //! Observations of a group, and the data that is requested in addition to them.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_wire::ids::Offset;
 
-use super::{GroupTimes, Habits, LagSample, NextRecord, Pace, Since, is_rebalancing};
+use super::{CatchUp, GroupAlarms, GroupTimes, LagSample, NextRecord, Pace, Since, is_rebalancing};
+use crate::expectations::Expectations;
 use kr_client::admin::{
     ActiveProducer, GroupDescription, GroupMember, GroupType, LogRange, Position, Positions, TopicPartition,
     TotalLag,
@@ -80,6 +82,53 @@ impl GroupObservation {
     /// Returns the time for which the oldest unread record of a partition has waited at least.
     pub fn unread_age_ms(&self, partition: &TopicPartition) -> Option<i64> {
         Some(self.at_ms - self.unread_since(partition)?.at_ms)
+    }
+
+    /// Returns the last time at which the oldest unread record of a partition was seen not to exist yet.
+    pub fn arrived_after_ms(&self, partition: &TopicPartition) -> Option<i64> {
+        let times = self.times.partitions.get(partition)?;
+        let offset = match &times.next {
+            Some(NextRecord::Found(record)) => record.offset,
+            _ => self.positions.get(partition)?.next_offset().or(times.arrivals.first_offset())?,
+        };
+        times.arrivals.missing_at_ms(offset)
+    }
+
+    /// Returns true if the wait in a partition began before its observations, so that only a timestamp can show it.
+    pub(crate) fn is_dated_by_timestamp(&self, partition: &TopicPartition) -> bool {
+        self.times.partitions.get(partition).is_some_and(|times| {
+            times.unread.is_some_and(|since| since.at_ms < times.arrivals.first_ms().unwrap_or(self.at_ms))
+        })
+    }
+
+    /// Returns true if the group has members, or had some a moment ago. Consumers that crash come and go.
+    pub fn has_recent_members(&self) -> bool {
+        !self.group.members.is_empty() || self.times.membership.is_recent(self.at_ms)
+    }
+
+    /// Returns true if the group has committed in any partition.
+    pub(crate) fn has_offsets(&self) -> bool {
+        self.positions.values().any(|position| position.committed.is_some())
+    }
+
+    /// Returns the topics in which the group has committed offsets, but that no member reads. Only a stable group shows them.
+    pub(super) fn abandoned_topics(&self) -> Option<BTreeSet<Arc<str>>> {
+        let members = &self.group.members;
+        if !self.is_settled()
+            || members.is_empty()
+            || members.iter().any(|member| member.assignment.is_none())
+        {
+            return None;
+        }
+
+        let mut topics: BTreeSet<Arc<str>> =
+            self.positions.keys().map(|partition| Arc::clone(&partition.topic)).collect();
+        let assigned = members.iter().flat_map(|member| member.assignment.iter().flatten());
+        let subscribed = members.iter().flat_map(|member| member.topics.iter().flatten());
+        for read in assigned.map(|partition| &*partition.topic).chain(subscribed.map(String::as_str)) {
+            topics.remove(read);
+        }
+        Some(topics)
     }
 
     /// Returns the lag and the end of a partition, if both are known.
@@ -163,8 +212,12 @@ pub struct GroupEvidence {
     pub transactional_ids: BTreeMap<i64, String>,
     /// Quotas of the cluster. They are read only for a group with members and old unread records.
     pub quotas: Option<Arc<Quotas>>,
-    /// Behaviour in earlier observations.
-    pub habits: Habits,
+    /// Expectations of the context.
+    pub expectations: Arc<Expectations>,
+    /// Course of the backlog; `None` unless it can decide whether the group is late.
+    pub catch_up: Option<CatchUp>,
+    /// Alarms after the previous observation of a running view.
+    pub earlier_alarms: GroupAlarms,
     /// True if the group has not been observed long enough for the findings that need a comparison.
     pub is_provisional: bool,
 }
@@ -183,7 +236,9 @@ impl GroupEvidence {
             retention_ms: BTreeMap::new(),
             transactional_ids: BTreeMap::new(),
             quotas: None,
-            habits: Habits::default(),
+            expectations: Arc::default(),
+            catch_up: None,
+            earlier_alarms: GroupAlarms::default(),
             is_provisional: false,
         }
     }
@@ -212,29 +267,27 @@ impl GroupEvidence {
         }
     }
 
-    /// Returns the topics in which a running group has committed offsets, but that no member reads.
-    pub(crate) fn abandoned_topics(&self) -> BTreeSet<&str> {
-        let seen = &self.second;
-        let members = &seen.group.members;
-        if !seen.is_settled()
-            || members.is_empty()
-            || members.iter().any(|member| member.assignment.is_none())
-        {
-            return BTreeSet::new();
+    /// Returns the evidence without the topics that the context ignores.
+    pub(crate) fn without_ignored_topics(&self) -> Cow<'_, Self> {
+        let counts = |topic: &str| !self.expectations.ignores_topic(topic);
+        if self.second.positions.keys().all(|partition| counts(&partition.topic)) {
+            return Cow::Borrowed(self);
         }
 
-        let mut topics: BTreeSet<&str> = seen.positions.keys().map(|partition| &*partition.topic).collect();
-        let assigned = members.iter().flat_map(|member| member.assignment.iter().flatten());
-        let subscribed = members.iter().flat_map(|member| member.topics.iter().flatten());
-        for read in assigned.map(|partition| &*partition.topic).chain(subscribed.map(String::as_str)) {
-            topics.remove(read);
+        let mut case = self.clone();
+        for seen in case.earlier.iter_mut().chain([&mut case.first, &mut case.second]) {
+            seen.positions.retain(|partition, _| counts(&partition.topic));
+            seen.times.partitions.retain(|partition, _| counts(&partition.topic));
+            seen.times.abandoned.retain(|topic| counts(topic));
         }
-        topics
+        case.subscribed.retain(|topic, _| counts(topic));
+        case.unreadable.retain(|partition, _| counts(&partition.topic));
+        Cow::Owned(case)
     }
 
     /// Returns the partitions, except for those of abandoned topics.
     pub(crate) fn read_partitions(&self) -> impl Iterator<Item = &TopicPartition> {
-        let abandoned = self.abandoned_topics();
+        let abandoned = &self.second.times.abandoned;
         self.second.positions.keys().filter(move |partition| !abandoned.contains(&*partition.topic))
     }
 
@@ -265,8 +318,7 @@ impl GroupEvidence {
 
     /// Returns true if there is a sign that an application still uses the group.
     pub(crate) fn is_in_use(&self) -> bool {
-        self.habits.is_service
-            || self.observations().any(|seen| !seen.group.members.is_empty())
+        self.observations().any(|seen| !seen.group.members.is_empty())
             || self.second.times.churn.is_recent(self.second.at_ms)
             || self.has_committed()
     }

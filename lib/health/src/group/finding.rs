@@ -51,8 +51,10 @@ kr_text::named_enum! {
         NeverCommitted = "never-committed",
         /// There are more members than partitions.
         IdleMembers = "idle-members",
-        /// Records have waited for longer than the user allows.
+        /// A record has waited longer than the limit of the group.
         Late = "late",
+        /// The same, but the backlog keeps falling.
+        CatchingUp = "catching-up",
     }
 
     /// Returns the stable name in output.
@@ -66,6 +68,8 @@ pub struct GroupFinding {
     pub id: FindingId,
     /// True if the group is not consuming as it should.
     pub is_problem: bool,
+    /// True if somebody should act. Only a late group, lost records and expiring records are alarms.
+    pub is_alarm: bool,
     /// Title.
     pub what: String,
     /// Supporting values.
@@ -103,6 +107,7 @@ pub(crate) fn problem(
     (!evidence.is_empty()).then(|| GroupFinding {
         id,
         is_problem: true,
+        is_alarm: false,
         what: what.into(),
         evidence: truncate_evidence(evidence),
         advice: advice.into(),

@@ -8,11 +8,14 @@
 //!
 //! This file has the two rules that other commands use alone: stuck rebalances, and lag that commits cannot explain.
 
+pub(crate) mod alarms;
+mod arrivals;
+pub(crate) mod catch_up;
 mod churn;
 mod evidence;
 pub(crate) mod finding;
-mod habits;
 mod history;
+mod membership;
 mod packed;
 pub(crate) mod progress;
 pub(crate) mod quota;
@@ -31,17 +34,18 @@ use serde::{Deserialize, Serialize};
 
 use kr_client::admin::{GroupDescription, GroupMember, GroupType};
 
+pub use alarms::{GroupAlarms, Limit};
+pub use catch_up::CatchUp;
 pub use evidence::{GroupEvidence, GroupObservation, MARKERS_MAX, Quotas, needs_third_observation};
 pub use finding::{FindingId, GroupFinding};
-pub use habits::Habits;
 pub use history::GroupHistory;
 pub use progress::stays_blocked;
 pub use summary::{GroupProblem, GroupSummary, OffsetSums, TopicLag};
-pub use times::{GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
+pub use times::{AfterCommit, GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
 pub use verdict::GroupVerdict;
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.
-const COMMIT_INTERVAL_MS: i64 = 5_000;
+pub(crate) const COMMIT_INTERVAL_MS: i64 = 5_000;
 
 /// Time after which a group that keeps up has committed a record.
 pub const COMMITTED_WITHIN_MS: i64 = COMMIT_INTERVAL_MS + 1_000;
@@ -51,6 +55,9 @@ const STREAMS_COMMITTED_WITHIN_MS: i64 = 35_000;
 
 /// Time after which a sink of Kafka Connect has committed: `offset.flush.interval.ms` is 60 seconds by default.
 const SINK_COMMITTED_WITHIN_MS: i64 = 65_000;
+
+/// Wait from which a partition counts as left behind, if the group commits in others.
+pub const LEFT_BEHIND_AFTER_MS: i64 = 120_000;
 
 /// Maximum number of members that a description names.
 const NAMED_MAX: usize = 3;

@@ -7,7 +7,7 @@ use kr_text::count::counted;
 
 use super::finding::{FindingId, GroupFinding, names, note};
 use super::{
-    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, GroupProblem, NextRecord, Pace, Since,
+    GroupEvidence, GroupObservation, LEFT_BEHIND_AFTER_MS, NextRecord, Pace, Since,
     rarely_committed_within_ms,
 };
 
@@ -134,10 +134,11 @@ pub(crate) fn stalled_partitions(case: &GroupEvidence) -> Vec<StalledPartition<'
 /// This needs no members, so it also holds between the restarts of consumers that crash.
 pub(crate) fn left_behind(case: &GroupEvidence) -> BTreeSet<&TopicPartition> {
     let seen = &case.second;
-    let tolerated_ms = case.habits.tolerated_wait_ms();
     let is_old = |partition: &&TopicPartition| {
         let is_in_log = seen.committed(partition) >= seen.log(partition).start;
-        seen.unread_age_ms(partition) >= Some(tolerated_ms) && is_in_log && stands_still(case, partition)
+        seen.unread_age_ms(partition) >= Some(LEFT_BEHIND_AFTER_MS)
+            && is_in_log
+            && stands_still(case, partition)
     };
     let mut old: BTreeSet<&TopicPartition> = seen.positions.keys().filter(is_old).collect();
 
@@ -159,27 +160,15 @@ pub(crate) fn keeps_committing(case: &GroupEvidence, partition: &TopicPartition)
     let Some(times) = seen.times.partitions.get(partition) else { return false };
     let has_just_committed =
         times.committed.is_exact && seen.at_ms - times.committed.at_ms < COMMIT_COUNTS_MS;
-    if !has_just_committed || seen.unread_age_ms(partition) >= Some(GroupProblem::ALARM_AFTER_MS) {
-        return false;
-    }
-    if case.habits.commits_seen > 0 {
-        return true;
-    }
-
-    // A command can happen to see the one commit in ten minutes. The lag before it then was that of ten minutes.
-    let (Some(before), Some(after)) = (case.oldest().sample(partition), seen.sample(partition)) else {
-        return false;
-    };
-    let written_per_ms = (after.end - before.end) as f64 / (after.at_ms - before.at_ms).max(1) as f64;
-    before.lag as f64 <= written_per_ms * GroupProblem::ALARM_AFTER_MS as f64
+    has_just_committed && seen.unread_age_ms(partition) < Some(LEFT_BEHIND_AFTER_MS)
 }
 
 /// Notes that records wait for the next commit of a group that is known to commit rarely.
 pub(crate) fn commits_rarely(case: &GroupEvidence) -> Option<GroupFinding> {
     let seen = &case.second;
-    let interval_ms = rarely_committed_within_ms(&seen.group).unwrap_or(0).max(case.habits.usual_wait_ms);
+    let interval_ms = rarely_committed_within_ms(&seen.group)?;
     let oldest = Since::earliest(seen.times.partitions.values().filter_map(|times| times.unread))?;
-    let is_waiting = interval_ms >= 2 * COMMITTED_WITHIN_MS && seen.at_ms - oldest.at_ms < interval_ms;
+    let is_waiting = seen.at_ms - oldest.at_ms < interval_ms;
 
     let evidence = is_waiting.then(|| format!("its commits can be {} s apart", interval_ms / 1000));
     note(

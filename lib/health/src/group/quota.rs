@@ -13,6 +13,9 @@ const READ_RATE: &str = "consumer_byte_rate";
 /// Such a quota is enough to explain a backlog. Many clusters have a higher one for all clients.
 const LOW_RATE: f64 = 200.0 * 1024.0;
 
+/// Size of a large record. A quota is no suspect if the group would stay below it even with such records.
+const LARGE_RECORD_BYTES: f64 = 100.0 * 1024.0;
+
 /// Quota that applies to the client id of a member.
 pub(crate) struct ReadQuota<'a> {
     entity: &'a QuotaEntity,
@@ -54,7 +57,12 @@ impl<'a> ReadQuota<'a> {
 
 /// Describes a quota that may limit these members, although the facts do not show that it does.
 pub(crate) fn possible_quota(case: &GroupEvidence, members: &[&GroupMember]) -> Option<String> {
-    if let Some(quota) = ReadQuota::lowest(case, members) {
+    let read_in = |partition| Some(case.second.committed(partition)? - case.oldest().committed(partition)?);
+    let read: i64 = case.second.positions.keys().filter_map(read_in).sum();
+    let highest_rate = read as f64 * LARGE_RECORD_BYTES / case.seconds().max(1) as f64;
+    if let Some(quota) = ReadQuota::lowest(case, members)
+        && quota.rate <= highest_rate
+    {
         return Some(format!("possibly a quota: {}", quota.evidence()));
     }
 

@@ -252,7 +252,9 @@ impl Watched {
                 times.set_next(NextRecord::Found(RecordTime { offset, timestamp_ms, fetched_bytes: 0 }));
             }
         }
-        self.history.add(seen)
+        let case = self.history.add(seen, &Default::default());
+        self.history.summarize(&case);
+        case
     }
 }
 
@@ -296,14 +298,11 @@ fn watched_group_is_stuck_only_after_it_was_compared() {
 }
 
 #[test]
-fn group_that_commits_every_30_seconds_is_healthy_once_that_is_known() {
-    for (group_type, known_from) in [(GroupType::Streams, 0), (GroupType::Classic, 60)] {
-        let mut group = Watched { group_type, ..Watched::default() };
-        for second in (0..400).step_by(5) {
-            let case = group.see(second, "Stable", vec![member("a", &[0])], &[second / 30 * 30]);
-            let has_problem = case.findings().iter().any(|finding| finding.is_problem);
-            assert!(second < known_from || !has_problem, "{group_type:?} at {second}: {:?}", found(&case));
-        }
+fn streams_application_that_commits_every_30_seconds_has_no_problem() {
+    let mut group = Watched { group_type: GroupType::Streams, ..Watched::default() };
+    for second in (0..400).step_by(5) {
+        let case = group.see(second, "Stable", vec![member("a", &[0])], &[second / 30 * 30]);
+        assert!(!case.findings().iter().any(|finding| finding.is_problem), "{second}: {:?}", found(&case));
     }
 }
 
@@ -382,7 +381,7 @@ fn time_lag_is_estimated_without_reading_records_unless_the_backlog_is_old() {
             unread.map(|unread| unread.map_or("-".to_owned(), |since| since.describe(second * 1_000 + 500)));
         texts.collect::<Vec<_>>().join(", ")
     });
-    assert_eq!(behind, ["-, at least 0 s", "3 s, at least 5 s", "6 s, at least 5 s", "-, at least 5 s"]);
+    assert_eq!(behind, ["-, at least 0 s", "3 s, at least 5 s", "6 s, at least 10 s", "-, at least 15 s"]);
 }
 
 #[test]
@@ -436,7 +435,7 @@ pub(crate) fn with_members(steps: &str, interval_s: i64, commits: bool) -> Group
             observation(step * interval_s * 1_000, Some(if commits { step } else { 0 }), 0, 99, 99);
         seen.group.members = ids.chars().map(|id| member(&id.to_string(), &[0])).collect();
         let seen = history.observe(seen.at_ms, seen.group, seen.positions);
-        history.add(seen).summary()
+        history.add(seen, &Default::default()).summary()
     });
     summaries.reduce(|_, newer| newer).unwrap()
 }
@@ -458,6 +457,6 @@ fn topic_that_no_member_reads_is_named_but_is_no_problem() {
     let mut seen = observation(0, Some(10), 0, 10, 10);
     let deleted = observation(0, Some(1), 5, 10, 10).positions.remove(&topic_partition(0)).unwrap();
     seen.positions.insert(TopicPartition::new("old", PartitionId(0)), deleted);
-    let case = case(seen.clone(), GroupObservation { at_ms: 6_000, ..seen });
+    let case = case(seen.clone(), GroupObservation::new(6_000, seen.group, seen.positions, None));
     assert_eq!((found(&case), case.summary().problem), (vec!["abandoned-topics".to_owned()], None));
 }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use kr_client::admin::{Position, TopicPartition, TotalLag};
 use serde::{Deserialize, Serialize};
 
-use super::habits::ALLOWED_WAIT_MS;
 use super::{GroupVerdict, Since, StuckRebalance};
 use crate::kind::CauseKind;
 
@@ -30,6 +29,9 @@ pub struct GroupSummary {
     pub stuck: Option<StuckRebalance>,
     /// Most important problem.
     pub problem: Option<GroupProblem>,
+    /// Further problems, each of another kind.
+    #[serde(skip)]
+    pub other_problems: Vec<GroupProblem>,
 }
 
 /// Lag of a group in a topic.
@@ -74,12 +76,15 @@ impl OffsetSums {
 pub struct GroupProblem {
     /// Kind of problem.
     pub kind: CauseKind,
-    /// False while rare commits or a burst of records can explain it.
+    /// False for a note.
     pub is_alarm: bool,
     /// Supporting values.
     pub evidence: Vec<String>,
     /// Some of the partitions in which the group makes no progress.
     pub stalled: Vec<TopicPartition>,
+    /// Kind of problem that explains why the group is late.
+    #[serde(skip)]
+    pub explanation: Option<CauseKind>,
     /// Explanation in a few words, if there is evidence for one.
     #[serde(skip)]
     pub reason: Option<String>,
@@ -89,16 +94,33 @@ pub struct GroupProblem {
 }
 
 impl GroupProblem {
-    /// Age of unread records from which a group that does not keep up is an alarm.
-    pub const ALARM_AFTER_MS: i64 = ALLOWED_WAIT_MS;
+    /// Returns the kind that describes the behaviour of the group: the explanation of a late one, or else the kind itself.
+    pub fn behaviour(&self) -> CauseKind {
+        self.explanation.unwrap_or(self.kind)
+    }
 
     /// Creates a problem without partitions, a reason or advice.
     pub fn new(kind: CauseKind, is_alarm: bool, evidence: Vec<String>) -> Self {
-        Self { kind, is_alarm, evidence, stalled: Vec::new(), reason: None, advice: None }
+        Self { kind, is_alarm, evidence, stalled: Vec::new(), explanation: None, reason: None, advice: None }
     }
 }
 
 impl GroupSummary {
+    /// Returns all problems, alarms first.
+    pub fn problems(&self) -> impl Iterator<Item = &GroupProblem> {
+        self.problem.iter().chain(&self.other_problems)
+    }
+
+    /// Returns true if a problem is an alarm.
+    pub fn has_alarm(&self) -> bool {
+        self.problems().any(|problem| problem.is_alarm)
+    }
+
+    /// Returns true if a record has waited longer than the limit of the group.
+    pub fn is_late(&self) -> bool {
+        self.problems().any(|problem| problem.kind == CauseKind::LateGroup)
+    }
+
     /// Returns the lag in all topics.
     pub fn lag(&self) -> TotalLag {
         self.topics.iter().map(|topic| topic.lag).collect()

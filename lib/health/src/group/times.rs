@@ -2,20 +2,20 @@
 //! oldest unread record. Kafka reports none of them, so each observation derives them from the previous one. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use kr_maps::CollectMap;
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
+use super::arrivals::{Arrival, Arrivals};
 use super::churn::Churn;
+use super::membership::Membership;
 use super::{GroupObservation, StuckRebalance, is_rebalancing};
 use kr_client::admin::{GroupMember, Position, RecordTime, TopicPartition};
 
 /// Time after which a denied read of records is tried again. Brokers log every denial.
 const DENIED_FOR_MS: i64 = 300_000;
-
-/// Longest interval in which records are assumed to have been written at a constant rate.
-const INTERPOLATED_MAX_MS: i64 = 60_000;
 
 /// Start of a condition. Recordings of the screen store it, so its fields must not change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,6 +47,15 @@ impl Since {
     }
 }
 
+impl From<Arrival> for Since {
+    fn from(arrival: Arrival) -> Self {
+        match arrival {
+            Arrival::At(at_ms) => Self { at_ms, is_exact: true },
+            Arrival::NotAfter(at_ms) => Self { at_ms, is_exact: false },
+        }
+    }
+}
+
 /// Member to which a partition is assigned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionOwner {
@@ -74,6 +83,15 @@ pub enum NextRecord {
     },
 }
 
+/// Content of the log after the committed offset, as it was read while that offset was still in the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AfterCommit {
+    /// The first record has this offset.
+    Record(Offset),
+    /// There is no record before this offset.
+    MarkersUntil(Offset),
+}
+
 /// Start times in one partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionTimes {
@@ -83,26 +101,35 @@ pub struct PartitionTimes {
     pub committed: Since,
     /// Time of the last observation before the newest commit; `None` if no commit was observed.
     pub committed_after_ms: Option<i64>,
-    /// Time at which the oldest unread record was written; `None` without a known lag.
+    /// Time at which the oldest unread record arrived; `None` if no such record is known.
     pub unread: Option<Since>,
     /// First unread record; `None` if it was not read.
     pub next: Option<NextRecord>,
+    /// Content after the committed offset; `None` if it was not read in an earlier observation.
+    pub after_commit: Option<AfterCommit>,
+    /// Arrivals of the unread records.
+    pub arrivals: Arrivals,
 }
 
 impl PartitionTimes {
-    /// Returns true if the time of the oldest unread record is its timestamp, and not an estimate.
+    /// Returns true if the timestamp of the oldest unread record was read.
     pub(crate) fn has_timestamp(&self) -> bool {
         matches!(self.next, Some(NextRecord::Found(RecordTime { timestamp_ms: Some(_), .. })))
     }
 
-    /// Stores the first unread record, whose timestamp replaces the estimate from observations.
+    /// Stores the first unread record. Its timestamp dates it, unless it was seen to arrive at another time.
     pub fn set_next(&mut self, next: NextRecord) {
         match &next {
-            NextRecord::Found(RecordTime { timestamp_ms: Some(at_ms), .. }) => {
-                self.unread = Some(Since { at_ms: *at_ms, is_exact: true });
+            NextRecord::Found(record) => {
+                let arrival = self.arrivals.arrival(record.offset, record.timestamp_ms);
+                self.unread = arrival.map(Since::from).or(self.unread);
+                self.arrivals.forget_before(record.offset);
             }
-            NextRecord::Missing => self.unread = None,
-            NextRecord::Found(_) | NextRecord::Denied { .. } => {}
+            NextRecord::Missing => {
+                self.unread = None;
+                self.arrivals = Arrivals::default();
+            }
+            NextRecord::Denied { .. } => {}
         }
         self.next = Some(next);
     }
@@ -115,10 +142,10 @@ pub struct GroupTimes {
     pub state: Since,
     /// Recent rebalances.
     pub churn: Churn,
-    /// Latest time at which records are known to have arrived in the consumed partitions.
-    pub written_ms: Option<i64>,
-    /// Latest time at which a committed offset was seen before the start of its log.
-    pub lost_ms: Option<i64>,
+    /// Members over time.
+    pub membership: Membership,
+    /// Topics that no member read when the group was last stable.
+    pub abandoned: BTreeSet<Arc<str>>,
     /// Times of each consumed partition.
     pub partitions: BTreeMap<TopicPartition, PartitionTimes>,
 }
@@ -146,11 +173,19 @@ impl GroupTimes {
             (partition.clone(), PartitionTimes { owners, ..progress(now.at_ms, position, earlier) })
         };
 
+        let mut membership = previous.map(|previous| previous.times.membership).unwrap_or_default();
+        if !members.is_empty() {
+            membership.observe(now.at_ms, previous.map(|previous| previous.at_ms));
+        }
+
         Self {
             state: in_same_state.map_or(start, |previous| previous.times.state),
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
-            written_ms: previous.and_then(|previous| written_ms(previous, now)),
-            lost_ms: previous.and_then(lost_ms),
+            membership,
+            abandoned: now
+                .abandoned_topics()
+                .or_else(|| Some(previous?.times.abandoned.clone()))
+                .unwrap_or_default(),
             partitions: now.positions.iter().map(partition_times).collect_map(),
         }
     }
@@ -174,20 +209,6 @@ fn current_owners(
 fn former_owners(owners_before: &[PartitionOwner], members: &BTreeSet<&str>) -> Vec<PartitionOwner> {
     let remaining = owners_before.iter().filter(|owner| members.contains(owner.member.as_str()));
     remaining.map(|owner| PartitionOwner { is_former: true, ..owner.clone() }).collect()
-}
-
-fn written_ms(previous: &GroupObservation, now: &GroupObservation) -> Option<i64> {
-    let has_grown = |(partition, position): (&TopicPartition, &Position)| {
-        previous.log(partition).end.is_some_and(|end| Some(end) < position.log.end)
-    };
-    if now.positions.iter().any(has_grown) { Some(now.at_ms) } else { previous.times.written_ms }
-}
-
-fn lost_ms(previous: &GroupObservation) -> Option<i64> {
-    let is_overtaken = |position: &Position| {
-        position.offset().zip(position.log.start).is_some_and(|(committed, start)| committed < start)
-    };
-    if previous.positions.values().any(is_overtaken) { Some(previous.at_ms) } else { previous.times.lost_ms }
 }
 
 /// Returns false if the state changed, or if a whole rebalance happened between the observations.
@@ -215,23 +236,31 @@ impl<'a> Earlier<'a> {
         let position = previous.positions.get(partition)?;
         Some(Self { at_ms: previous.at_ms, position, times })
     }
+
+    fn after_commit(self) -> Option<AfterCommit> {
+        let is_in_log = self.position.offset() == self.position.next_offset();
+        match &self.times.next {
+            Some(NextRecord::Found(record)) if is_in_log => Some(AfterCommit::Record(record.offset)),
+            Some(NextRecord::Missing) if is_in_log => self.position.log.end.map(AfterCommit::MarkersUntil),
+            _ => self.times.after_commit,
+        }
+    }
 }
 
 /// Returns the times of the last commit and of the oldest unread record. Keeps the `earlier` result of reading that record
 /// while it is valid.
 fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> PartitionTimes {
     let has_lag = position.lag() > Some(0);
-    let now_or_earlier = Since { at_ms, is_exact: false };
     let mut times = PartitionTimes {
-        committed: now_or_earlier,
-        unread: has_lag.then_some(now_or_earlier),
-        ..PartitionTimes::default()
+        committed: Since { at_ms, is_exact: false },
+        ..follow_arrivals(at_ms, position, earlier)
     };
     let Some(earlier) = earlier else { return times };
 
     if earlier.position.offset() == position.offset() {
         times.committed = earlier.times.committed;
         times.committed_after_ms = earlier.times.committed_after_ms;
+        times.after_commit = earlier.after_commit();
     } else {
         times.committed.is_exact = true;
         times.committed_after_ms = Some(earlier.at_ms);
@@ -240,8 +269,6 @@ fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> Pa
     let is_same_record = has_lag && earlier.position.next_offset() == position.next_offset();
     if is_same_record && earlier.times.unread.is_some() {
         times.unread = earlier.times.unread;
-    } else if has_lag {
-        times.unread = written(at_ms, position, earlier).or(times.unread);
     }
 
     if let Some(next) = &earlier.times.next {
@@ -266,26 +293,34 @@ fn may_be_aborted(record: &RecordTime, before: &Position, now: &Position) -> boo
     was_open && has_ended
 }
 
-/// Estimates when the first unread record was written, from two nearby offsets whose times are known. This needs no
-/// request and no right to read.
-fn written(at_ms: i64, position: &Position, earlier: Earlier<'_>) -> Option<Since> {
-    let next = position.next_offset()?;
-    let earlier_end = earlier.position.log.end?;
-    let between = |(from, from_ms): (Offset, i64), (to, to_ms): (Offset, i64)| {
-        let share = (next - from) as f64 / (to - from) as f64;
-        let is_near = from <= next && to_ms - from_ms <= INTERPOLATED_MAX_MS;
-        is_near.then(|| Since { at_ms: from_ms + ((to_ms - from_ms) as f64 * share) as i64, is_exact: true })
-    };
-
-    if next >= earlier_end {
-        // A single record may have arrived at any time, so the first one is assumed after an even share of the interval.
-        let end = position.log.end.filter(|end| *end > next)?;
-        let start_ms = earlier.at_ms + (at_ms - earlier.at_ms) / (end - earlier_end).saturating_add(1);
-        return between((earlier_end, start_ms), (end, at_ms));
+/// Returns the arrivals of the unread records, and the time of the oldest. This needs no request and no right to read.
+fn follow_arrivals(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> PartitionTimes {
+    if position.lag() == Some(0) {
+        return PartitionTimes::default();
     }
 
-    let known = earlier.position.next_offset().zip(earlier.times.unread.filter(|unread| unread.is_exact));
-    let estimate =
-        known.and_then(|(from, unread)| between((from, unread.at_ms), (earlier_end, earlier.at_ms)));
-    estimate.or(Some(Since { at_ms: earlier.at_ms, is_exact: false }))
+    let mut arrivals = Arrivals::default();
+    let mut first_unread = position.next_offset();
+    // Without a committed offset, members may have started at the end. Only what arrives while they have the partition counts.
+    if let Some(earlier) = earlier
+        && (first_unread.is_some() || !earlier.times.owners.is_empty())
+    {
+        arrivals = earlier.times.arrivals.clone();
+        if let (None, Some(end)) = (arrivals.first_offset(), earlier.position.log.end) {
+            arrivals.observe(end, earlier.at_ms);
+        }
+        let had_only_markers =
+            earlier.times.next == Some(NextRecord::Missing) && earlier.position.offset() == position.offset();
+        if first_unread.is_none() || had_only_markers {
+            first_unread = arrivals.first_offset();
+        }
+    }
+
+    let mut unread = None;
+    if let (Some(first_unread), Some(end)) = (first_unread, position.log.end) {
+        arrivals.observe(end, at_ms);
+        arrivals.forget_before(first_unread);
+        unread = arrivals.arrival(first_unread, None).map(Since::from);
+    }
+    PartitionTimes { unread, arrivals, ..PartitionTimes::default() }
 }

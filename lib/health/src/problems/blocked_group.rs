@@ -18,7 +18,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
     &[CHECK.id],
     GroupRule {
         findings: &[FindingId::Blocked],
-        is_alarm: |harm| harm.is_overdue(),
+        explanation: Some("it waits for an open transaction"),
         title: |name, _| format!("{name} waits for an open transaction"),
     },
 );

@@ -10,7 +10,7 @@ use kr_text::duration::show_duration;
 use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
 use crate::group::finding::problem;
-use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupObservation, Pace, Since};
+use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupObservation, Pace};
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
 use crate::symptoms::groups::{LAG_DATA, problems};
@@ -20,7 +20,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
     &[CHECK.id],
     GroupRule {
         findings: &[FindingId::Expiring],
-        is_alarm: |harm| harm.case.is_in_use(),
+        explanation: None,
         title: |name, _| format!("{name} is about to lose unread records to retention"),
     },
 );
@@ -41,19 +41,12 @@ const DELETIONS_AHEAD: i64 = 3;
 /// Finds partitions in which retention approaches a group that does not catch up.
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let losing = case.read_partitions().filter(|partition| is_losing_ground(case, partition));
-    let mut evidence: Vec<String> = losing
+    let evidence: Vec<String> = losing
         .filter_map(|partition| by_age(case, partition).or_else(|| by_distance(case, partition)))
         .collect();
 
     let what =
         format!("{}: retention is about to delete unread records", counted(evidence.len(), "partition"));
-    if let Some(at_ms) = case.second.times.lost_ms
-        && !evidence.is_empty()
-    {
-        let ago = Since { at_ms, is_exact: true }.describe(case.second.at_ms);
-        evidence.insert(0, format!("retention has already overtaken its committed offset, last {ago} ago"));
-    }
-
     let advice = format!(
         "raise retention.ms or retention.bytes of the topic until the group has caught up; see `kr group lag {} --time`",
         case.operand()
@@ -104,23 +97,6 @@ fn by_distance(case: &GroupEvidence, partition: &TopicPartition) -> Option<Strin
 mod tests {
     use super::*;
     use crate::group::scenarios::*;
-
-    #[test]
-    fn earlier_loss_is_remembered_after_the_members_have_skipped_it() {
-        let first_line = |committed_before| {
-            let before = observation(0, Some(committed_before), 10, 99, 99);
-            let now = observation(6_000, Some(50), 45, 200, 200);
-            let mut seen = GroupObservation::new(now.at_ms, now.group, now.positions, Some(&before));
-            seen.times.partitions.values_mut().for_each(|times| times.unread = Some(Since::default()));
-
-            let mut case = case(seen.clone(), seen);
-            case.retention_ms.insert("t".to_owned(), 1_000);
-            find(&case).unwrap().evidence.remove(0)
-        };
-
-        assert_eq!(first_line(5), "retention has already overtaken its committed offset, last 6 s ago");
-        assert!(first_line(10).starts_with("t-0: the oldest unread record"));
-    }
 
     #[test]
     fn retention_is_a_problem_only_for_a_group_that_it_approaches() {

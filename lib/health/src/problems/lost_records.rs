@@ -1,11 +1,12 @@
 //! A committed offset is outside the log.
 
+use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
 
 use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
-use crate::group::finding::problem;
-use crate::group::{FindingId, GroupEvidence, GroupFinding};
+use crate::group::finding::{note, problem};
+use crate::group::{AfterCommit, FindingId, GroupEvidence, GroupFinding, GroupProblem};
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
 use crate::symptoms::groups::{LAG_DATA, problems};
@@ -13,11 +14,7 @@ use crate::symptoms::groups::{LAG_DATA, problems};
 pub(super) const PROBLEM: Problem = Problem::of_group(
     210,
     &[CHECK.id],
-    GroupRule {
-        findings: &[FindingId::OutOfRange],
-        is_alarm: |harm| harm.case.is_in_use(),
-        title: |name, _| format!("{name} has lost records: its offset is outside the log"),
-    },
+    GroupRule { findings: &[FindingId::OutOfRange], explanation: None, title },
 );
 
 pub(crate) const CHECK: Check = Check {
@@ -28,21 +25,64 @@ pub(crate) const CHECK: Check = Check {
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::LostRecords) },
 };
 
+fn title(name: &str, problem: &GroupProblem) -> String {
+    match &problem.reason {
+        Some(doubt) => format!("{name} may have lost a record: {doubt}"),
+        None => format!("{name} has lost records: its offset is outside the log"),
+    }
+}
+
+/// Committed offset outside the log.
+struct Loss {
+    evidence: String,
+    may_be_marker: bool,
+}
+
+fn loss_in(case: &GroupEvidence, partition: &TopicPartition) -> Option<Loss> {
+    let seen = &case.second;
+    let committed = seen.committed(partition)?;
+    let log = seen.log(partition);
+    if let Some(end) = log.end.filter(|end| committed > *end) {
+        let evidence = format!("{partition}: committed {committed}, but the log ends at {end}");
+        return Some(Loss { evidence, may_be_marker: false });
+    }
+
+    // Kafka Streams deletes these records after each commit, which can fall between the reads of the two offsets.
+    let start = log.start.filter(|start| committed < *start)?;
+    let was_outside_before = case.seconds() > 0 && case.first.log(partition).start > Some(committed);
+    if partition.topic.ends_with("-repartition") && !was_outside_before {
+        return None;
+    }
+
+    let gone = start - committed;
+    let may_be_marker = match seen.times.partitions.get(partition).and_then(|times| times.after_commit) {
+        Some(AfterCommit::Record(offset) | AfterCommit::MarkersUntil(offset)) if start <= offset => {
+            return None;
+        }
+        Some(_) => false,
+        None => gone == 1,
+    };
+    let deleted = if gone == 1 { "1 was deleted".to_owned() } else { format!("{gone} were deleted") };
+    let evidence = format!("{partition}: committed {committed}, but the log starts at {start}; {deleted}");
+    Some(Loss { evidence, may_be_marker })
+}
+
 /// Finds committed offsets before the start of the log or after its end.
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
-    let observation = &case.second;
-    let mut evidence = Vec::new();
-    for partition in case.read_partitions() {
-        let Some(committed) = observation.committed(partition) else { continue };
-        let log = observation.log(partition);
-        if let Some(start) = log.start.filter(|start| committed < *start) {
-            let gone = start - committed;
-            evidence.push(format!(
-                "{partition}: committed {committed}, but the log starts at {start}; {gone} were deleted"
-            ));
-        } else if let Some(end) = log.end.filter(|end| committed > *end) {
-            evidence.push(format!("{partition}: committed {committed}, but the log ends at {end}"));
-        }
+    let mut losses: Vec<Loss> =
+        case.read_partitions().filter_map(|partition| loss_in(case, partition)).collect();
+    losses.sort_by_key(|loss| loss.may_be_marker);
+    let may_be_markers = losses.first()?.may_be_marker;
+    let evidence: Vec<String> = losses.into_iter().map(|loss| loss.evidence).collect();
+    let what = format!("{} outside the log", offsets_are(evidence.len()));
+
+    if may_be_markers {
+        let advice = format!(
+            "if the producers use transactions, nothing is lost; see `kr group describe {}`",
+            case.operand()
+        );
+        let doubt = "the deleted offset may also have been a transaction marker";
+        return Some(note(FindingId::OutOfRange, what, evidence, advice)?.because(Some(doubt.to_owned())));
     }
 
     // A shift by 0 moves an offset to the nearest end of its log, and leaves all others where they are.
@@ -50,12 +90,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         "members continue at the position set by auto.offset.reset; to move only these offsets into the log, stop them and run `kr group reset {} --all-topics --to +0 --dry-run`",
         case.operand()
     );
-    problem(
-        FindingId::OutOfRange,
-        format!("{} outside the log", offsets_are(evidence.len())),
-        evidence,
-        advice,
-    )
+    problem(FindingId::OutOfRange, what, evidence, advice)
 }
 
 fn offsets_are(number: usize) -> String {
@@ -66,6 +101,9 @@ fn offsets_are(number: usize) -> String {
 mod tests {
     use super::*;
     use crate::group::scenarios::*;
+    use crate::group::{GroupHistory, NextRecord};
+    use kr_client::admin::RecordTime;
+    use kr_wire::ids::Offset;
 
     #[test]
     fn offsets_outside_the_log_are_out_of_range() {
@@ -73,6 +111,50 @@ mod tests {
         assert!(found(&expired).contains(&"!out-of-range".to_owned()));
         let cut = case(observation(0, Some(30), 5, 10, 10), observation(6_000, Some(30), 5, 10, 10));
         assert_eq!(found(&cut), ["!out-of-range"]);
+    }
+
+    /// Adds an observation of a log that ends at 10. Returns for a loss whether it is an alarm.
+    fn see(
+        history: &mut GroupHistory,
+        second: i64,
+        [committed, start]: [i64; 2],
+        next: Option<NextRecord>,
+    ) -> Option<bool> {
+        let now = observation(second * 1_000, Some(committed), start, 10, 10);
+        let mut seen = history.observe(now.at_ms, now.group, now.positions);
+        if let Some(next) = next {
+            seen.times.partitions.entry(topic_partition(0)).or_default().set_next(next);
+        }
+
+        let case = history.add(seen, &Default::default());
+        let summary = history.summarize(&case);
+        summary
+            .problems()
+            .find(|problem| problem.kind == CauseKind::LostRecords)
+            .map(|problem| problem.is_alarm)
+    }
+
+    #[test]
+    fn expiry_of_the_last_offset_is_a_loss_only_if_it_was_a_record() {
+        let record =
+            NextRecord::Found(RecordTime { offset: Offset(9), timestamp_ms: None, fetched_bytes: 0 });
+        for (next, is_alarm) in
+            [(Some(record), Some(true)), (Some(NextRecord::Missing), None), (None, Some(false))]
+        {
+            let mut history = GroupHistory::default();
+            see(&mut history, 0, [9, 0], next);
+            assert_eq!([5, 400].map(|second| see(&mut history, second, [9, 10], None)), [is_alarm; 2]);
+        }
+    }
+
+    #[test]
+    fn loss_stays_an_alarm_for_five_minutes_after_the_members_have_skipped_it() {
+        let mut history = GroupHistory::default();
+        see(&mut history, 0, [2, 8], None);
+        assert_eq!(
+            [5, 299, 300].map(|second| see(&mut history, second, [10, 8], None)),
+            [Some(true), Some(true), None]
+        );
     }
 
     #[test]

@@ -11,6 +11,7 @@ pub(crate) mod failed_disk;
 pub(crate) mod flapping_broker;
 pub(crate) mod full_disk;
 pub(crate) mod hanging_transaction;
+pub(crate) mod late_group;
 pub(crate) mod lost_quorum;
 pub(crate) mod lost_records;
 pub(crate) mod lost_voter;
@@ -63,6 +64,7 @@ impl CauseKind {
             Self::LostRecords => &lost_records::PROBLEM,
             Self::ExpiringRecords => &expiring_records::PROBLEM,
             Self::BlockedGroup => &blocked_group::PROBLEM,
+            Self::LateGroup => &late_group::PROBLEM,
             Self::StuckGroup => &stuck_group::PROBLEM,
             Self::StoppedGroup => &stopped_group::PROBLEM,
             Self::SlowGroup => &slow_group::PROBLEM,

@@ -2,7 +2,7 @@
 
 use kr_kafka::finding::Severity;
 
-use super::declaration::{GroupRule, Harm, Problem};
+use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
 use crate::group::finding::problem;
 use crate::group::{FindingId, GroupEvidence, GroupFinding};
@@ -15,7 +15,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
     &[CHECK.id],
     GroupRule {
         findings: &[FindingId::RebalanceLoop],
-        is_alarm,
+        explanation: Some("it is in a rebalance loop"),
         title: |name, _| format!("{name} is in a rebalance loop"),
     },
 );
@@ -28,15 +28,10 @@ pub(crate) const CHECK: Check = Check {
     rule: Rule { needs: GROUP_DATA, judge: |facts| problems(facts, CauseKind::RebalanceLoop) },
 };
 
-/// An autoscaler also adds and removes members, but minutes apart, and the group keeps up meanwhile.
-fn is_alarm(harm: &Harm<'_>) -> bool {
-    harm.case.second.times.churn.is_fast() || harm.is_overdue()
-}
-
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let evidence = case.second.times.churn.describe_loop(case.second.at_ms)?;
     let advice = format!(
-        "look in the logs of the clients for crashes, and for polls that exceed max.poll.interval.ms; `kr group describe {}` lists them",
+        "look in the logs of the clients for crashes, polls that exceed max.poll.interval.ms, or a shared group.instance.id; `kr group describe {}` lists them",
         case.operand()
     );
     problem(FindingId::RebalanceLoop, "the group is in a rebalance loop", vec![evidence], advice)
@@ -61,7 +56,7 @@ mod tests {
         ] {
             let problem = with_members(steps, interval_s, commits).problem;
             assert_eq!(
-                problem.is_some_and(|problem| problem.kind == CauseKind::RebalanceLoop),
+                problem.is_some_and(|problem| problem.behaviour() == CauseKind::RebalanceLoop),
                 is_loop,
                 "{what}"
             );
@@ -71,12 +66,21 @@ mod tests {
     }
 
     #[test]
-    fn slow_loop_is_an_alarm_only_if_records_wait() {
-        let is_alarm = |interval_s, commits| {
-            with_members("ha,h,hb,h,hc,h", interval_s, commits).problem.unwrap().is_alarm
-        };
-        assert!(!is_alarm(45, true), "autoscaler");
-        assert!(is_alarm(45, false), "no commits");
-        assert!(is_alarm(17, true), "crashes");
+    fn loop_is_a_note_until_it_explains_a_late_group() {
+        assert!(!with_members("ha,h,hb,h,hc,h", 17, false).has_alarm());
+
+        let late = with_members("ha,h,hb,h,hc,h", 150, false).problem.unwrap();
+        assert_eq!((late.kind, late.explanation), (CauseKind::LateGroup, Some(CauseKind::RebalanceLoop)));
+    }
+
+    #[test]
+    fn instances_that_fence_each_other_make_a_loop() {
+        let mut group = Watched::default();
+        let [.., case] = [10, 20, 30].map(|second| {
+            let mut instance = member(&second.to_string(), &[0]);
+            instance.instance_id = Some("shop-0".to_owned());
+            group.see(second, "Stable", vec![instance], &[second])
+        });
+        assert_eq!(found(&case), ["!rebalance-loop"]);
     }
 }

@@ -1,21 +1,20 @@
 //! A group makes no progress in a partition.
 //!
-//! If it stands still in all of them, it may only commit rarely. Its other partitions, its habits or a quota must then
-//! show that something is wrong.
+//! It may hang, fail on a record or only commit rarely. The offsets look the same, so the advice never blames a record.
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{GroupMember, TopicPartition};
+use kr_client::admin::{GroupMember, GroupType, TopicPartition};
 use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 use kr_text::shell::option;
 
-use super::declaration::{GroupRule, Harm, Problem};
+use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
 use crate::group::finding::{note, problem};
 use crate::group::progress::{StalledPartition, keeps_committing, left_behind, stalled_partitions};
 use crate::group::quota::{ReadQuota, possible_quota};
-use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupProblem, Habits, Since};
+use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupProblem, Since};
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
 use crate::symptoms::groups::{LAG_DATA, problems};
@@ -25,7 +24,7 @@ pub(super) const PROBLEM: Problem = Problem::of_group(
     &[CHECK.id],
     GroupRule {
         findings: &[FindingId::Stuck, FindingId::NoLeader, FindingId::Unassigned, FindingId::NotReady],
-        is_alarm,
+        explanation: Some("it makes no progress"),
         title,
     },
 );
@@ -38,26 +37,10 @@ pub(crate) const CHECK: Check = Check {
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::StuckGroup) },
 };
 
-/// Time within which members find a new partition: `metadata.max.age.ms` is five minutes by default.
-const DISCOVERED_WITHIN_MS: i64 = 360_000;
-
-fn is_alarm(harm: &Harm<'_>) -> bool {
-    if harm.finding.id == FindingId::Unassigned {
-        return harm.waited_ms >= Some(DISCOVERED_WITHIN_MS);
-    }
-
-    let rules_out_rare_commits = harm.finding.reason.is_some()
-        || harm.case.habits.knows_commit_interval()
-        || harm.waited_ms >= Some(Habits::RAREST_COMMITS_MS);
-    harm.is_overdue() && rules_out_rare_commits
-}
-
 fn title(name: &str, problem: &GroupProblem) -> String {
-    match (problem.is_alarm, &problem.reason) {
-        (true, None) => format!("no progress in {name}"),
-        (true, Some(reason)) => format!("no progress in {name}: {reason}"),
-        (false, None) => format!("{name} is stuck, or commits rarely"),
-        (false, Some(reason)) => format!("{name} leaves records unread: {reason}"),
+    match &problem.reason {
+        None => format!("{name} is stuck, or commits rarely"),
+        Some(reason) => format!("{name} leaves records unread: {reason}"),
     }
 }
 
@@ -79,7 +62,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let owners: Vec<&GroupMember> = stalled.iter().flat_map(|stalled| stalled.owners.clone()).collect();
 
     let left_behind = left_behind(case);
-    let (reason, advice) = if let Some(quota) = ReadQuota::explaining(case, &owners) {
+    let (reason, mut advice) = if let Some(quota) = ReadQuota::explaining(case, &owners) {
         evidence.insert(0, quota.evidence());
         (Some(quota.reason()), ReadQuota::advice())
     } else if let Some(first) = stalled.iter().find(|stalled| left_behind.contains(stalled.partition)) {
@@ -95,10 +78,11 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         let possible = if case.second.times.churn.is_recent(case.second.at_ms) {
             "its members leave before they commit, as when they crash or exceed max.poll.interval.ms"
         } else {
-            "it commits rarely, hangs, exceeds max.poll.interval.ms, fails on its next record, or may no longer read the topic"
+            "it commits rarely, hangs, exceeds max.poll.interval.ms, fails on a record, or may no longer read the topic"
         };
         (None, format!("{possible}: look in its log, and at `kr group peek {}`", case.operand()))
     };
+    advice.extend(advice_for_static_member(case, &owners));
     Some(problem(FindingId::Stuck, what, evidence, advice)?.because(reason).blaming(owners))
 }
 
@@ -113,29 +97,30 @@ fn watched_for(case: &GroupEvidence, stalled: &[StalledPartition<'_>]) -> String
     Since { at_ms, is_exact: false }.describe(case.second.at_ms)
 }
 
-/// Returns the advice for a partition that is left behind. Its next record is suspect only if the same member gets on
-/// elsewhere, or if members come and go.
+/// Returns the advice for a partition that is left behind.
 fn advice_for(case: &GroupEvidence, stalled: &StalledPartition<'_>) -> String {
-    let seen = &case.second;
     let partition = stalled.partition;
-    let selection = format!(
-        "{} {}",
+    format!(
+        "its consumer is missing, hangs, commits rarely or fails on a record: look in its log, and at `kr group peek {} {}`",
         case.operand(),
         option("--topic", &format!("{}:{}", partition.topic, partition.partition))
-    );
+    )
+}
 
-    let mut others = stalled.owners.iter().flat_map(|owner| owner.assignment.iter().flatten());
-    let is_record_suspect =
-        others.any(|other| keeps_committing(case, other)) || seen.times.churn.is_recent(seen.at_ms);
-    match seen.committed(partition) {
-        Some(offset) if is_record_suspect => format!(
-            "its consumers probably fail on the next record: `kr group peek {selection}`; to skip it, stop them and run `kr group reset {selection} --to offset:{}`",
-            offset + 1
-        ),
-        _ => format!(
-            "its consumer is missing, hangs, or fails on the next record: look in its log, and at `kr group peek {selection}`"
-        ),
+/// Returns the end of the advice if a static member commits nothing. A dead one keeps its partitions until its session expires.
+fn advice_for_static_member(case: &GroupEvidence, owners: &[&GroupMember]) -> Option<String> {
+    if case.second.group.group_type != GroupType::Classic {
+        return None;
     }
+
+    let silent =
+        owners.iter().filter(|owner| !owner.assignment.iter().flatten().any(|own| case.has_moved(own)));
+    let instance = silent.filter_map(|owner| owner.instance_id.as_ref()).min()?;
+    Some(format!(
+        "; if the process of {instance} has died, free its partitions with `kr group member remove {} {}`",
+        case.operand(),
+        option("--instance", instance)
+    ))
 }
 
 pub(crate) fn not_ready(case: &GroupEvidence) -> Option<GroupFinding> {
@@ -221,7 +206,6 @@ fn overlooked(case: &GroupEvidence) -> Option<GroupFinding> {
 mod tests {
     use super::*;
     use crate::group::scenarios::*;
-    use kr_client::admin::GroupType;
 
     #[test]
     fn unchanged_offset_is_stuck_only_after_some_time() {
@@ -242,18 +226,6 @@ mod tests {
     }
 
     #[test]
-    fn group_without_commits_is_an_alarm_only_if_its_habits_do_not_explain_it() {
-        let alarm = Some((CauseKind::StuckGroup, true));
-        let doubt = Some((CauseKind::StuckGroup, false));
-        let commits_often = |case: &mut GroupEvidence| case.habits.commits_seen = 2;
-
-        assert_eq!([problem_after(120, commits_often), problem_after(119, commits_often)], [alarm, doubt]);
-        assert_eq!([problem_after(720, |_| ()), problem_after(719, |_| ())], [alarm, doubt]);
-        assert_eq!(problem_after(800, |case| case.habits.usual_wait_ms = 600_000), doubt);
-        assert_eq!(problem_after(3_600, |case| case.second.group.group_type = GroupType::Streams), doubt);
-    }
-
-    #[test]
     fn members_that_commit_every_ten_minutes_raise_no_alarm() {
         for start in [1_200, 1_450, 1_790] {
             let mut group = Watched { has_timestamps: true, ..Watched::default() };
@@ -271,24 +243,24 @@ mod tests {
     #[test]
     fn consumers_that_crash_on_one_record_keep_one_alarm_that_names_the_partition() {
         let mut group = Watched { has_timestamps: true, ..Watched::default() };
-        for second in (1_000..1_300).step_by(5) {
+        for second in (2_000..2_300).step_by(5) {
             let (state, members) = match second % 15 {
                 0 => ("Stable", vec![member(&second.to_string(), &[0, 1])]),
                 _ => ("Empty", Vec::new()),
             };
             let problem = group.see(second, state, members, &[second / 15 * 15, 500]).summary().problem;
-            if second < 1_040 {
+            if second < 2_040 {
                 continue;
             }
 
             let problem = problem.unwrap();
-            assert_eq!((problem.kind, problem.is_alarm), (CauseKind::StuckGroup, true), "{second}");
+            assert_eq!((problem.behaviour(), problem.is_alarm), (CauseKind::StuckGroup, true), "{second}");
             assert_eq!(problem.reason.as_deref(), Some("it leaves t-1 behind"));
         }
     }
 
     #[test]
-    fn skip_is_offered_only_if_the_member_gets_on_in_other_partitions() {
+    fn advice_shows_the_records_or_frees_a_static_member_but_skips_nothing() {
         let advice = |members: fn() -> Vec<GroupMember>, moves: bool| {
             let mut group = Watched { has_timestamps: true, ..Watched::default() };
             let cases = (1_000..1_060).step_by(5).map(|second| {
@@ -297,12 +269,11 @@ mod tests {
             cases.reduce(|_, newer| newer).unwrap().findings().remove(0).advice
         };
 
-        assert!(
-            advice(|| vec![member("a", &[0, 1])], true)
-                .ends_with("`kr group reset g --topic t:1 --to offset:5001`")
-        );
-        assert!(!advice(|| vec![member("a", &[0]), member("b", &[1])], true).contains("skip"));
-        assert!(!advice(|| vec![member("a", &[0, 1])], false).contains("skip"));
+        let only_static =
+            || vec![GroupMember { instance_id: Some("shop-0".to_owned()), ..member("a", &[0, 1]) }];
+        assert!(advice(only_static, true).ends_with("`kr group peek g --topic t:1`"));
+        assert!(advice(only_static, false).ends_with("`kr group member remove g --instance shop-0`"));
+        assert!(advice(|| vec![member("a", &[0, 1])], false).ends_with("`kr group peek g`"));
     }
 
     #[test]
@@ -319,8 +290,8 @@ mod tests {
     }
 
     #[test]
-    fn added_partition_is_an_alarm_only_after_members_should_have_found_it() {
-        for (age_ms, is_alarm) in [(300_000, false), (360_000, true)] {
+    fn added_partition_that_nobody_reads_makes_the_group_late() {
+        for (age_ms, is_alarm) in [(720_000, false), (721_000, true)] {
             let mut case = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
             let added = observation(6_000, None, 0, 5, 5).positions.into_values().next().unwrap();
             case.subscribed.insert("t".to_owned(), vec![topic_partition(0), topic_partition(1)]);

@@ -12,7 +12,11 @@ use crate::symptoms::groups::{GROUP_DATA, problems};
 pub(super) const PROBLEM: Problem = Problem::of_group(
     220,
     &[CHECK.id],
-    GroupRule { findings: &[], is_alarm: |_| true, title: |name, _| format!("stuck rebalance of {name}") },
+    GroupRule {
+        findings: &[],
+        explanation: Some("its rebalance is stuck"),
+        title: |name, _| format!("stuck rebalance of {name}"),
+    },
 );
 
 pub(crate) const CHECK: Check = Check {
@@ -32,6 +36,6 @@ impl GroupProblem {
             StuckRebalance::AFTER.as_secs(),
             stuck.describe()
         );
-        Self { advice: Some(stuck.next()), ..Self::new(CauseKind::StuckRebalance, true, vec![evidence]) }
+        Self { advice: Some(stuck.next()), ..Self::new(CauseKind::StuckRebalance, false, vec![evidence]) }
     }
 }

@@ -23,10 +23,11 @@ pub const CHECKS: &[Check] = &[Check {
     rule: Rule { needs: LAG_DATA, judge: abandoned_topics },
 }];
 
-/// Reports the groups with a problem of this kind. One that is no alarm yet is information.
+/// Reports the groups with a problem of this kind. It is information unless it is an alarm, or explains one.
 pub(crate) fn problems(facts: &Facts, kind: CauseKind) -> Vec<Symptom> {
     let symptoms = facts.groups.iter().filter_map(|group| {
-        let problem = group.problem.as_ref().filter(|problem| problem.kind == kind)?;
+        let problem =
+            group.problems().find(|problem| problem.kind == kind || problem.explanation == Some(kind))?;
         let symptom = Symptom::about(Target::Group(group.id.clone()), problem.evidence.join("; "));
         Some(if problem.is_alarm { symptom } else { symptom.at(Severity::Information) })
     });

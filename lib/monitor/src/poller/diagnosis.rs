@@ -7,7 +7,7 @@ use std::sync::Arc;
 use kr_client::Client;
 use kr_client::admin::{GroupListing, Listing, TopicPartition};
 use kr_collect::{GroupSurvey, NodeRequest, Survey};
-use kr_health::Data;
+use kr_health::{Data, Expectations};
 use kr_wire::ids::NodeId;
 
 use super::convert::{self, no_answer};
@@ -94,10 +94,15 @@ pub async fn nodes(client: &Client, request: &NodeRequest) -> Observation {
 }
 
 /// Lists and judges all groups at once, for a command that does not keep polling. Brokers that are `silent` are not asked.
-pub async fn all_groups(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> [Observation; 3] {
+pub async fn all_groups(
+    client: &Client,
+    brokers: &[Broker],
+    silent: &BTreeSet<NodeId>,
+    expectations: &Expectations,
+) -> [Observation; 3] {
     let (listed, gap) = listed_groups(client, brokers, silent).await;
     let names: Vec<String> = listed.iter().map(|group| group.id.clone()).collect();
-    let mut survey = GroupSurvey::new(client, silent);
+    let mut survey = GroupSurvey::new(client, silent, expectations);
     let summaries = survey.summarize(&names).await;
     let gaps = gap.into_iter().chain(summaries.as_ref().err().map(convert::gap)).collect();
     let unread = survey.unread.iter().map(|(id, error)| (id.as_str().into(), convert::gap(error))).collect();

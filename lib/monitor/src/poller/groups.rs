@@ -9,8 +9,8 @@ use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error};
 use kr_collect::RecordLookup;
 use kr_health::{
-    GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupSummary, GroupVerdict, NextRecord,
-    PartitionOwner, PartitionTimes, is_rebalancing,
+    Expectations, GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupSummary, GroupVerdict,
+    NextRecord, PartitionOwner, PartitionTimes, is_rebalancing,
 };
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
@@ -45,6 +45,7 @@ pub(super) struct GroupWatch {
     /// Reason why topics, and with them committed offsets, may be hidden from the user.
     hidden: Option<Arc<str>>,
     watched: BTreeMap<Arc<str>, WatchedGroup>,
+    expectations: Arc<Expectations>,
 }
 
 #[derive(Debug, Default)]
@@ -56,6 +57,10 @@ struct WatchedGroup {
 }
 
 impl GroupWatch {
+    pub(super) fn new(expectations: Arc<Expectations>) -> Self {
+        Self { expectations, ..Self::default() }
+    }
+
     /// Takes note of the list of groups and of hidden topics. Groups whose coordinator is `silent` stay in the list,
     /// with an unknown state.
     pub(super) fn observe(&mut self, seen: &mut Observation, silent: &BTreeSet<NodeId>) {
@@ -121,8 +126,13 @@ impl GroupWatch {
         } else {
             Details::Omitted
         };
-        let mut request =
-            GroupRequest { silent, hidden: self.hidden.clone(), details, ..GroupRequest::default() };
+        let mut request = GroupRequest {
+            silent,
+            hidden: self.hidden.clone(),
+            details,
+            expectations: Arc::clone(&self.expectations),
+            ..GroupRequest::default()
+        };
 
         for id in ids {
             let history = self.watched.get(id).map(|watched| watched.history.clone()).unwrap_or_default();
@@ -197,6 +207,7 @@ pub(super) struct GroupRequest {
     skipped: Vec<(Arc<str>, UnknownReason)>,
     silent: BTreeSet<NodeId>,
     hidden: Option<Arc<str>>,
+    expectations: Arc<Expectations>,
 }
 
 /// Result of a poll of groups.
@@ -212,7 +223,7 @@ pub(super) struct GroupPoll {
 impl GroupRequest {
     /// Observes and judges the groups. Returns their updated histories, a summary of each, and reports of those that get details.
     pub(super) async fn send(self, client: &Client) -> Result<GroupPoll, Error> {
-        let Self { mut histories, skipped: mut undescribed, silent, hidden, details } = self;
+        let Self { mut histories, skipped: mut undescribed, silent, hidden, details, expectations } = self;
         let names: Vec<String> = histories.keys().map(ToString::to_string).collect();
         let groups = kr_collect::group_positions(client, &names, &silent).await?;
         let now = system_time();
@@ -233,18 +244,22 @@ impl GroupRequest {
             }
         }
 
-        add_unread_timestamps(client, &mut observations).await;
+        add_unread_timestamps(client, &mut observations, &expectations).await;
 
         let mut evidence_by_group = Vec::with_capacity(observations.len());
         for observation in observations {
             let history = histories.entry(observation.group.id.as_str().into()).or_default();
-            let mut evidence = history.add(observation);
+            let mut evidence = history.add(observation, &expectations);
             evidence.hidden = hidden.as_deref().map(str::to_owned);
             evidence_by_group.push(evidence);
         }
         kr_collect::add_group_facts(client, &mut evidence_by_group).await;
 
-        let summaries = evidence_by_group.iter().map(|evidence| Arc::new(evidence.summary())).collect();
+        let mut summaries = Vec::with_capacity(evidence_by_group.len());
+        for evidence in &evidence_by_group {
+            let history = histories.entry(evidence.second.group.id.as_str().into()).or_default();
+            summaries.push(history.summarize(evidence));
+        }
         reports
             .extend(evidence_by_group.into_iter().filter(|evidence| details.include(evidence)).map(report));
         Ok(GroupPoll { histories, at: now, reports, summaries, undescribed })
@@ -252,10 +267,15 @@ impl GroupRequest {
 }
 
 /// Reads the timestamps of the first unread records, as far as time permits. Without them, the time lag is a lower bound.
-async fn add_unread_timestamps(client: &Client, observations: &mut [GroupObservation]) {
+async fn add_unread_timestamps(
+    client: &Client,
+    observations: &mut [GroupObservation],
+    expectations: &Expectations,
+) {
     let mut observations: Vec<&mut GroupObservation> = observations.iter_mut().collect();
     let wait = client.patience(RECORDS_WAIT);
     let _ = timeout(wait, kr_collect::read_next_records(client, &mut observations, RECORDS)).await;
+    let _ = timeout(wait, kr_collect::find_overdue_records(client, &mut observations, expectations)).await;
 }
 
 /// Judges the evidence, and converts its newest observation.
@@ -351,7 +371,7 @@ mod tests {
             let group =
                 GroupDescription { coordinator: Some(NodeId(coordinator)), ..GroupDescription::default() };
             let seen = GroupObservation::new(0, group, Positions::new(), None);
-            watch.watched.entry(id.into()).or_default().history.add(seen);
+            watch.watched.entry(id.into()).or_default().history.add(seen, &Arc::default());
         }
         let request = watch.request(&["a".into(), "b".into()], [NodeId(2)].into(), true);
         assert_eq!(request.histories.keys().map(|id| &**id).collect::<Vec<_>>(), ["a"]);

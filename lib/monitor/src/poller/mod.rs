@@ -41,6 +41,7 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error, Options};
+use kr_health::Expectations;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 use tokio::sync::mpsc;
@@ -105,6 +106,8 @@ pub struct PollOptions {
     pub adviser: Adviser,
     /// Workers whose connectors are polled.
     pub connect: Option<Connect>,
+    /// Expectations by which groups are judged.
+    pub expectations: Arc<Expectations>,
     /// Source of the status of a migration.
     pub migration: Option<MigrationSource>,
 }
@@ -119,6 +122,7 @@ impl PollOptions {
             needs_log: false,
             adviser: Adviser::default(),
             connect: None,
+            expectations: Arc::default(),
             migration: None,
         }
     }
@@ -354,7 +358,7 @@ impl Poller {
             transaction_scan: TransactionScan::default(),
             throughput: ThroughputScan::default(),
             hedges: Hedges::default(),
-            groups: GroupWatch::default(),
+            groups: GroupWatch::new(Arc::clone(&options.expectations)),
             nodes: NodeWatch::default(),
             needs_log: options.needs_log,
             follows_log: false,

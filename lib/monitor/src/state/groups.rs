@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TotalLag;
-use kr_health::{CauseKind, GroupProblem, GroupSummary, GroupVerdict, Since, StuckRebalance};
+use kr_health::{CauseKind, GroupProblem, GroupSummary, GroupVerdict, Limit, Since, StuckRebalance};
 use serde::{Deserialize, Serialize};
 
 use super::age::DETAILS_CURRENT;
@@ -134,21 +134,6 @@ impl ClusterState {
         self.group_overview().problems.iter().filter(|summary| self.is_current(summary)).cloned().collect()
     }
 
-    /// Returns the summaries that the diagnosis needs: those with a problem, and those with an allowed lag.
-    pub(super) fn groups_to_judge(&self) -> Vec<Arc<GroupSummary>> {
-        let mut groups = self.groups_with_problems();
-        let expectations = &self.unrecorded.expectations;
-        if !expectations.max_lag.is_empty() {
-            let others = self
-                .watched
-                .groups
-                .values()
-                .filter(|summary| summary.problem.is_none() && self.is_current(summary));
-            groups.extend(others.filter(|summary| expectations.problem_of(summary).is_some()).cloned());
-        }
-        groups
-    }
-
     /// Returns the alarm of a group in a recording of an earlier release, which has no summaries.
     fn recorded_problem(&self, id: &str) -> Option<GroupSummary> {
         let stuck = self.stuck_rebalance(id);
@@ -157,7 +142,7 @@ impl ClusterState {
             let report = track
                 .report()
                 .filter(|report| matches!(report.verdict, GroupVerdict::Stuck | GroupVerdict::Blocked))?;
-            let is_alarm = track.latest.as_of.0 - track.unread_since()?.at_ms >= GroupProblem::ALARM_AFTER_MS;
+            let is_alarm = track.latest.as_of.0 - track.unread_since()?.at_ms > Limit::WithMembers.ms();
             let evidence = report.findings.first()?.evidence.clone();
             Some(GroupProblem::new(CauseKind::StuckGroup, is_alarm, evidence))
         })?;
@@ -170,6 +155,7 @@ impl ClusterState {
             topics: Vec::new(),
             stuck: stuck.cloned(),
             problem: Some(problem),
+            other_problems: Vec::new(),
         })
     }
 

@@ -16,7 +16,7 @@ use kr_connect::Connect;
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
-use kr_health::{ConnectFacts, Data, Excused, Facts, History};
+use kr_health::{ConnectFacts, Data, Excused, Expectations, Facts, History};
 use kr_kafka::profile::MetadataStore;
 use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
@@ -55,8 +55,8 @@ pub struct Wanted {
     pub all_configs: bool,
     /// Topics that the command is about; `None` for all.
     pub topics: Option<BTreeSet<String>>,
-    /// Data whose denial is no gap.
-    pub expected_denials: BTreeSet<Data>,
+    /// Expectations for groups, and the data whose denial is no gap.
+    pub expectations: Arc<Expectations>,
     /// Workers whose connectors are read.
     pub connect: Option<Connect>,
 }
@@ -116,7 +116,7 @@ impl Reading {
     }
 
     fn excuse(&mut self, wanted: &Wanted) {
-        let mut excused = self.gaps.excuse(&wanted.expected_denials);
+        let mut excused = self.gaps.excuse(&wanted.expectations.denied);
         excused.not_offered.extend(&self.facts.nodes.not_offered);
         if self.facts.partitions().any(|(_, partition)| partition.hides_replicas()) {
             excused.not_offered.insert(Data::Replicas);
@@ -377,7 +377,7 @@ async fn groups(
     }
     let names: Vec<String> = listed.into_iter().map(|group| group.id).collect();
     let unreachable = facts.unreachable.keys().copied().collect();
-    let mut survey = GroupSurvey::new(client, &unreachable);
+    let mut survey = GroupSurvey::new(client, &unreachable, &wanted.expectations);
     let summaries = survey.summarize(&names).await;
     let summaries =
         summaries.inspect_err(|error| gaps.add(&[Data::GroupProgress], Failure::of("groups", error)));

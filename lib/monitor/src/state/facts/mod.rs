@@ -59,7 +59,7 @@ impl ClusterState {
     /// Returns the facts that causes depend on. Most healthy topics, all healthy groups and what is ignored are left out.
     pub fn facts(&self) -> Facts {
         let has_silent_broker = !self.unreachable().is_empty();
-        let mut facts = self.facts_with(self.topic_facts(has_silent_broker), self.groups_to_judge());
+        let mut facts = self.facts_with(self.topic_facts(has_silent_broker), self.groups_with_problems());
         self.unrecorded.expectations.apply(&mut facts);
         facts
     }

@@ -1,0 +1,302 @@
+//! A group is late while a record has waited longer than its limit.
+//!
+//! This is the only alarm about the delay of a group. It depends on no other finding: those only explain it.
+
+use std::cmp::Reverse;
+
+use kr_client::admin::TopicPartition;
+use kr_kafka::finding::Severity;
+
+use super::declaration::{GroupRule, Problem};
+use crate::check_id::CheckId;
+use crate::group::alarms::LateAlarm;
+use crate::group::catch_up::{BacklogChange, NEW_LOW_WITHIN_MS};
+use crate::group::finding::{note, problem};
+use crate::group::{
+    COMMIT_INTERVAL_MS, CatchUp, FindingId, GroupEvidence, GroupFinding, GroupObservation, GroupProblem,
+    Limit, NextRecord, Since, rarely_committed_within_ms,
+};
+use crate::kind::CauseKind;
+use crate::symptoms::check::{Check, Rule};
+use crate::symptoms::groups::{LAG_DATA, problems};
+
+pub(super) const PROBLEM: Problem =
+    Problem::of_group(205, &[CHECK.id], GroupRule { findings: &[FindingId::Late], explanation: None, title });
+
+pub(crate) const CHECK: Check = Check {
+    id: CheckId::LateGroup,
+    severity: Severity::Warning,
+    title: "group is late",
+    fix: "a record has waited longer than the group's limit; see `kr group explain GROUP`",
+    rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::LateGroup) },
+};
+
+/// Start of the ids that Kafka's console consumer makes up. People stop it when they have seen enough.
+const CONSOLE_CONSUMER: &str = "console-consumer-";
+
+fn title(name: &str, problem: &GroupProblem) -> String {
+    match &problem.reason {
+        Some(reason) => format!("{name} is late: {reason}"),
+        None => format!("{name} is late"),
+    }
+}
+
+/// Returns the alarm if the group is late, or was late and has not been seen to recover.
+pub(crate) fn alarm(case: &GroupEvidence) -> Option<LateAlarm> {
+    let seen = &case.second;
+    let earlier = case.earlier_alarms.late.as_ref();
+    let limit = limit(case)?;
+    if limit == Limit::WithMembers {
+        let is_catching_up = case.catch_up.is_some_and(CatchUp::is_catching_up);
+        if is_catching_up || (earlier.is_none() && case.may_yet_catch_up()) {
+            return None;
+        }
+    }
+
+    let mut partitions: Vec<TopicPartition> = waiting_longer_than(case, limit.ms()).cloned().collect();
+    let was_late = earlier.iter().flat_map(|earlier| &earlier.partitions);
+    partitions.extend(was_late.filter(|partition| is_wait_unknown(seen, partition, limit)).cloned());
+    partitions.sort_by_cached_key(|partition| (Reverse(waited_ms(seen, partition)), partition.clone()));
+    partitions.dedup();
+
+    let raised_ms = earlier.map_or(seen.at_ms, |earlier| earlier.raised_ms);
+    (!partitions.is_empty()).then_some(LateAlarm { limit, raised_ms, partitions })
+}
+
+/// Returns the limit of a group, if it has one.
+pub(crate) fn limit(case: &GroupEvidence) -> Option<Limit> {
+    let seen = &case.second;
+    if let Some(declared) = case.expectations.max_lag_of(&seen.group.id) {
+        return Some(Limit::Declared(declared));
+    }
+    if seen.times.membership.has_stopped(seen.at_ms) && !seen.group.id.starts_with(CONSOLE_CONSUMER) {
+        return Some(Limit::Stopped);
+    }
+
+    if let Some(earlier) = &case.earlier_alarms.late {
+        // Members that return only to crash again do not bring back the longer limit.
+        let has_resumed = earlier.partitions.iter().all(|partition| {
+            let times = seen.times.partitions.get(partition);
+            times.is_none_or(|times| times.committed_after_ms >= Some(earlier.raised_ms))
+        });
+        return Some(if has_resumed { Limit::WithMembers } else { earlier.limit });
+    }
+
+    // A group that has never committed may store its offsets elsewhere.
+    (seen.has_recent_members() && (seen.has_offsets() || fails_before_first_commit(seen)))
+        .then_some(Limit::WithMembers)
+}
+
+fn fails_before_first_commit(seen: &GroupObservation) -> bool {
+    seen.times.churn.describe_loop(seen.at_ms).is_some() && !seen.has_offsets()
+}
+
+/// Returns the time since which the oldest unread record of a partition has waited, if it is known to have one.
+fn waiting_since(seen: &GroupObservation, partition: &TopicPartition) -> Option<Since> {
+    let times = seen.times.partitions.get(partition)?;
+    // Each transaction ends with a marker, which many clients never commit.
+    let may_be_marker = seen.lag(partition) == Some(1) && !matches!(times.next, Some(NextRecord::Found(_)));
+    if may_be_marker {
+        return None;
+    }
+
+    // Such a group has partitions only while it has members, so nobody sees their records arrive.
+    let log = seen.log(partition);
+    if seen.committed(partition).is_none() && log.start < log.end && fails_before_first_commit(seen) {
+        return Some(Since { at_ms: seen.times.membership.first_ms()?, is_exact: false });
+    }
+    times.unread
+}
+
+fn waited_ms(seen: &GroupObservation, partition: &TopicPartition) -> Option<i64> {
+    Some(seen.at_ms.saturating_sub(waiting_since(seen, partition)?.at_ms))
+}
+
+fn waiting_longer_than(case: &GroupEvidence, limit_ms: i64) -> impl Iterator<Item = &TopicPartition> {
+    case.read_partitions().filter(move |partition| {
+        waited_ms(&case.second, partition) > Some(limit_ms)
+            && !case.expectations.ignores_topic(&partition.topic)
+    })
+}
+
+/// Returns true if the data of a partition cannot show that it is within the limit.
+fn is_wait_unknown(seen: &GroupObservation, partition: &TopicPartition, limit: Limit) -> bool {
+    if !seen.positions.contains_key(partition) {
+        return fails_before_first_commit(seen);
+    }
+    if seen.times.abandoned.contains(&partition.topic) {
+        return false;
+    }
+
+    let is_lower_bound = waiting_since(seen, partition).is_some_and(|since| !since.is_exact);
+    let is_new = seen.arrived_after_ms(partition).is_some_and(|after_ms| seen.at_ms - after_ms <= limit.ms());
+    seen.log(partition).end.is_none() || (is_lower_bound && !is_new)
+}
+
+impl GroupEvidence {
+    /// Returns true if the group has a backlog, and only more observations can show whether it catches up.
+    pub fn may_yet_catch_up(&self) -> bool {
+        self.catch_up
+            .is_some_and(|catch_up| catch_up.is_unclear() || self.second.times.membership.is_starting())
+    }
+
+    /// Adds the change of the backlog since the `previous` observation, which is needed only if there is a backlog.
+    pub fn follow_backlog(&mut self, previous: impl FnOnce(&Self) -> GroupObservation) {
+        // The backlog is followed early enough for its course to be known when it reaches the limit.
+        let backlog: Vec<_> =
+            waiting_longer_than(self, Limit::WithMembers.ms() - NEW_LOW_WITHIN_MS).collect();
+        let is_late = self.earlier_alarms.late.is_some();
+        if (backlog.is_empty() && !is_late) || limit(self) != Some(Limit::WithMembers) {
+            self.catch_up = None;
+            return;
+        }
+
+        let seen = &self.second;
+        let previous = previous(self);
+        let mut change = BacklogChange {
+            elapsed_ms: seen.at_ms - previous.at_ms,
+            commit_interval_ms: rarely_committed_within_ms(&seen.group).unwrap_or(COMMIT_INTERVAL_MS),
+            is_late,
+            ..BacklogChange::default()
+        };
+        for partition in backlog {
+            let (Some(before), Some(after)) = (previous.sample(partition), seen.sample(partition)) else {
+                continue;
+            };
+            let written = (after.end - before.end).max(0);
+            change.written += written;
+            // Retention lowers the lag as well.
+            if previous.committed(partition) != seen.committed(partition) {
+                change.read += written + before.lag - after.lag;
+            }
+        }
+        self.catch_up.get_or_insert_default().add(change);
+    }
+}
+
+/// Describes the alarm.
+pub(crate) fn finding(case: &GroupEvidence, alarm: &LateAlarm) -> Option<GroupFinding> {
+    let limit = Since { at_ms: 0, is_exact: true }.describe(alarm.limit.ms());
+    let limit = match alarm.limit {
+        Limit::Declared(_) => format!("the context allows {limit}"),
+        Limit::WithMembers => format!("the limit is {limit} for a group that is not seen to catch up"),
+        Limit::Stopped => format!("the limit is {limit} for a group that has lost its members"),
+    };
+
+    let mut evidence: Vec<String> =
+        alarm.partitions.iter().map(|partition| describe_wait(&case.second, partition)).collect();
+    evidence.insert(1, limit);
+    let advice = format!("see `kr group lag {} --time`", case.operand());
+    let found = problem(FindingId::Late, "a record has waited longer than the limit", evidence, advice)?;
+    Some(GroupFinding { is_alarm: true, ..found })
+}
+
+fn describe_wait(seen: &GroupObservation, partition: &TopicPartition) -> String {
+    let Some(since) = waiting_since(seen, partition) else {
+        return format!("{partition}: was over the limit, and cannot be measured now");
+    };
+    let source = match seen.arrived_after_ms(partition) {
+        Some(_) => " since kr saw it arrive",
+        None if seen.is_dated_by_timestamp(partition) => ", according to its timestamp",
+        None => "",
+    };
+    format!("{partition}: a record has waited for {}{source}", since.describe(seen.at_ms))
+}
+
+/// Notes a group that would be late if it did not catch up.
+pub(crate) fn catching_up(case: &GroupEvidence) -> Option<GroupFinding> {
+    if !case.catch_up?.is_catching_up() {
+        return None;
+    }
+    let overdue = waiting_longer_than(case, Limit::WithMembers.ms());
+    note(
+        FindingId::CatchingUp,
+        "the group catches up, so it is not late",
+        overdue.map(|partition| describe_wait(&case.second, partition)).collect(),
+        case.expectations.declare_hint(&case.second.group.id),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::time::Duration;
+
+    use kr_client::admin::GroupType;
+
+    use super::*;
+    use crate::group::scenarios::*;
+
+    const LATE: Option<(CauseKind, bool)> = Some((CauseKind::LateGroup, true));
+
+    #[test]
+    fn group_with_members_is_late_after_twelve_minutes_whatever_its_client() {
+        assert_eq!(problem_after(720, |_| ()), Some((CauseKind::StuckGroup, false)));
+        assert_eq!(problem_after(721, |_| ()), LATE);
+        assert_eq!(problem_after(721, |case| case.second.group.group_type = GroupType::Streams), LATE);
+    }
+
+    #[test]
+    fn group_without_members_is_late_only_with_a_declared_limit() {
+        fn declared(case: &mut GroupEvidence) {
+            stop(case);
+            Arc::make_mut(&mut case.expectations).max_lag.insert("*".to_owned(), Duration::from_secs(60));
+        }
+
+        let note = Some((CauseKind::StoppedGroup, false));
+        assert_eq!([problem_after(86_400, stop), problem_after(60, declared)], [note, note]);
+        assert_eq!(problem_after(61, declared), LATE);
+    }
+
+    #[test]
+    fn loss_in_an_ignored_topic_does_not_hide_the_wait_in_another() {
+        fn add_loss(case: &mut GroupEvidence) {
+            let (partition, overtaken) = observation(0, Some(1), 5, 10, 10).positions.pop_first().unwrap();
+            case.second.positions.insert(TopicPartition::new("tmp", partition.partition), overtaken);
+            case.second.group.members[0].topics.as_mut().unwrap().push("tmp".to_owned());
+        }
+        let ignoring = problem_after(60, |case| {
+            add_loss(case);
+            Arc::make_mut(&mut case.expectations).ignored_topics.push("tmp".to_owned());
+        });
+
+        assert_eq!(problem_after(60, add_loss), Some((CauseKind::LostRecords, true)));
+        assert_eq!(ignoring, Some((CauseKind::StuckGroup, false)));
+    }
+
+    /// Watches a group for an hour, in which it keeps up while it `runs`. Returns the first second with an alarm.
+    fn first_alarm(id: &str, runs: fn(i64) -> bool) -> Option<i64> {
+        let mut group = Watched { id: id.to_owned(), has_timestamps: true, ..Watched::default() };
+        let mut committed = 0;
+        (0..3_600).step_by(5).find(|&second| {
+            let case = if runs(second) {
+                committed = second;
+                group.see(second, "Stable", vec![member("a", &[0])], &[committed])
+            } else {
+                group.see(second, "Empty", Vec::new(), &[committed])
+            };
+            case.summary().has_alarm()
+        })
+    }
+
+    #[test]
+    fn losing_the_members_is_an_alarm_only_after_a_run_of_twelve_minutes() {
+        assert_eq!(first_alarm("shop", |second| second <= 720), Some(845));
+        assert_eq!(first_alarm("short", |second| second < 720), None);
+        assert_eq!(first_alarm("console-consumer-4711", |second| second <= 720), None);
+        assert_eq!(first_alarm("batch", |second| second % 300 < 30), None);
+    }
+
+    #[test]
+    fn backlog_is_late_unless_it_falls() {
+        for (speed, is_late) in [(0, true), (1, true), (2, false)] {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            for second in (0..600).step_by(5) {
+                let case = group.see(9_000 + second, "Stable", vec![member("a", &[0])], &[second * speed]);
+                if second >= 30 || !is_late {
+                    assert_eq!(case.summary().is_late(), is_late, "speed {speed} at {second}");
+                }
+            }
+        }
+    }
+}
