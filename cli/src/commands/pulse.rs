@@ -9,7 +9,7 @@ mod serve;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_health::{Cause, CauseKind, FaultTolerance};
+use kr_health::{Cause, CauseKind, Excused, FaultTolerance};
 use kr_monitor::explain;
 use kr_monitor::format::line;
 use kr_monitor::poller::PollOptions;
@@ -87,7 +87,7 @@ struct Pulse {
     quorum_gap: Option<String>,
     /// Number of groups and topics that the context ignores, as a sentence; null if there are none.
     ignored: Option<String>,
-    /// Data that is not checked, because the cluster does not offer it or the context expects its denial.
+    /// Data that is not checked, because the cluster does not offer it, the context expects its denial, or only controllers have it.
     excused: Vec<String>,
     #[serde(skip)]
     margin: Option<FaultTolerance>,
@@ -168,6 +168,7 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
     let report = Report::of(vec![Pulse {
         events: events(&cluster),
         worst: worst_partitions(&cluster),
+        excused: Excused { unread_history: cluster.facts().unread_history(), ..cluster.excused() }.describe(),
         ..Pulse::of(&cluster)
     }]);
 

@@ -281,3 +281,18 @@ fn thousand_connections_without_a_login_cost_bounded_memory_and_do_not_stop_clie
     let grown = peak_memory(&ready["pid"]) - before;
     assert!(grown < 40 << 10, "{grown} KiB");
 }
+
+#[test]
+fn diagnosis_succeeds_and_says_if_it_skips_the_metadata_log() {
+    for (options, is_skipped) in [(&["-n", "1", "--secure", "scram"][..], true), (&["-n", "1"], false)] {
+        let user = User::new();
+        up(&user, options);
+
+        for command in ["explain", "doctor"] {
+            let output = user.kr(&[command, "--timeout", "2m"]);
+            let notes = text(&output.stderr);
+            assert!(output.status.success(), "{command}: {notes}");
+            assert_eq!(notes.contains("not checked: recent failures"), is_skipped, "{command}: {notes}");
+        }
+    }
+}

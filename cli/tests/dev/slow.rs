@@ -38,6 +38,13 @@ fn slow_controller_is_called_slow() {
 }
 
 #[test]
+fn pulse_reports_a_slow_controller_as_a_gap() {
+    let pulse = user_with_slow_controller().item(&["pulse"]);
+    assert_eq!(pulse["alarms"].to_string(), "[]", "{pulse}");
+    assert!(pulse["unchecked"].to_string().contains("the active controller works, but is slow"), "{pulse}");
+}
+
+#[test]
 fn watch_finds_a_group_on_a_broker_that_has_returned() {
     let user = User::new();
     user.done(&words(&format!("dev up -d --port {} --topic orders:1", lasting_port())));

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::options::Address;
-use kr_health::Facts;
 use kr_health::checks::checks;
 use kr_health::nodes::Setting;
 use kr_health::partition::{PartitionEvidence, ReplicaObservations, ReplicaRow, State};
+use kr_health::{Fact, Facts};
 use kr_health::{MinIsr, PartitionFinding};
 use kr_monitor::explain;
 use kr_monitor::snapshot::{
@@ -104,11 +104,11 @@ impl Scenario {
         let min_isr = Setting { value: "2".to_owned(), is_own: false };
         let settings = BTreeMap::from([("min.insync.replicas".to_owned(), min_isr)]);
         let evidence = Facts {
-            brokers: self.brokers().map(broker).collect(),
-            topics: vec![topic.clone()],
-            topic_configs: BTreeMap::from([("orders".to_owned(), settings)]),
-            under_way: Some(BTreeMap::from([(Self::topic_partition(), moving)])),
-            ..Facts::default()
+            brokers: Fact::complete(self.brokers().map(broker).collect()),
+            topics: Fact::complete(vec![topic.clone()]),
+            topic_configs: Fact::complete(BTreeMap::from([("orders".to_owned(), settings)])),
+            under_way: Fact::complete(BTreeMap::from([(Self::topic_partition(), moving)])),
+            ..Facts::unread()
         };
         let finds = |id: &str| {
             checks().any(|check| check.id.name() == id && !(check.rule.judge)(&evidence).is_empty())

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_health::{BrokerEvent, BrokerStep, History};
+use kr_health::{BrokerEvent, BrokerStep, Fact, History, Missing};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::ids::{NodeId, Offset};
@@ -23,12 +23,14 @@ const WAIT: Duration = Duration::from_secs(1);
 /// The same if the events can decide whether something is an alarm.
 const WAIT_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
-/// Returns the recent events of the nodes and of these topics, or none if the cluster does not offer its log.
-pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> History {
+/// Returns the recent events of the nodes and of these topics, or the reason why they were not read.
+pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> Fact<History> {
     let has_signs = topics.iter().flat_map(|topic| &topic.partitions).any(shows_recent_failure);
     // A controller's listener has its own security settings. Regular checks should not fill its log with failed logins.
     if client.options().security.protocol().is_sasl() && !has_signs {
-        return History::default();
+        let why =
+            "with SASL, the metadata log is read only after signs of a failure; `kr pulse` always tries";
+        return Fact::missing(Missing::Unavailable(why.to_owned()));
     }
 
     let read = async {
@@ -42,7 +44,15 @@ pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -
         read_tail(client, &newer, topics).await
     };
     let wait = if has_signs { WAIT_AFTER_FAILURE } else { WAIT };
-    timeout(client.patience(wait), read).await.ok().flatten().unwrap_or_default()
+    match timeout(client.patience(wait), read).await {
+        Ok(Some(history)) => Fact::complete(history),
+        Ok(None) | Err(_) => Fact::missing(unreadable_log()),
+    }
+}
+
+/// Returns the reason for missing events if no controller has sent the metadata log in time.
+pub fn unreadable_log() -> Missing {
+    Missing::Unavailable("no controller sent its metadata log".to_owned())
 }
 
 fn shows_recent_failure(partition: &Partition) -> bool {

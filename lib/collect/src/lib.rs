@@ -8,6 +8,7 @@ mod history;
 mod nodes;
 mod offered;
 mod overdue;
+mod quorum;
 mod readiness;
 mod throttles;
 mod transactions;
@@ -19,9 +20,10 @@ pub use connectors::connectors;
 pub use groups::{
     GroupPositions, RecordLookup, add_group_facts, group_positions, has_unread_records, read_next_records,
 };
-pub use history::history;
+pub use history::{history, unreadable_log};
 pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};
 pub use overdue::find_overdue_records;
+pub use quorum::{QuorumError, quorum};
 pub use readiness::{added_replicas, is_isr_full, is_quorum_full};
 pub use throttles::ThrottleWatch;
 pub use transactions::{Survey, blocking_transactions};

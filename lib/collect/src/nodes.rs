@@ -79,7 +79,7 @@ impl NodeRequest {
             configs_of: answering,
             reads_all_configs: false,
             absent: absent.iter().map(|broker| (broker.id, broker.address.clone())).collect(),
-            quorum: facts.quorum.clone(),
+            quorum: (*facts.quorum).clone(),
             is_quorum_lost: facts.is_quorum_lost(),
             lagging_topics: lagging.take(Self::TOPICS_MAX).map(|topic| topic.name.clone()).collect(),
             throttles: None,

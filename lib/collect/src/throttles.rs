@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kr_client::{Client, Error};
 use kr_health::nodes::NodeFacts;
-use kr_health::{Facts, ReplicaBytes, ThrottleHistory, ThrottleShortfall};
+use kr_health::{Fact, Facts, ReplicaBytes, ThrottleHistory, ThrottleShortfall};
 use tokio::time::{Instant, sleep, timeout};
 
 /// Maximum time for the requests of one observation.
@@ -93,7 +93,12 @@ async fn throttled_moves(client: &Client, nodes: &NodeFacts) -> Result<Option<Fa
 
     let described = client.describe_topics(&Vec::from_iter(names)).await?;
     let topics = described.into_iter().filter_map(|(_, topic)| topic.ok()).collect();
-    Ok(Some(Facts { topics, under_way: Some(under_way), nodes: nodes.clone(), ..Facts::default() }))
+    Ok(Some(Facts {
+        topics: Fact::selection(topics),
+        under_way: Fact::complete(under_way),
+        nodes: Fact::complete(nodes.clone()),
+        ..Facts::unread()
+    }))
 }
 
 fn throttled_topics(nodes: &NodeFacts) -> BTreeSet<&str> {

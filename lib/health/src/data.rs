@@ -66,6 +66,8 @@ pub struct Excused {
     pub not_offered: BTreeSet<Data>,
     /// Data that is denied, as the context expects.
     pub denied: BTreeSet<Data>,
+    /// Reason why recent events were not read. Many healthy clusters close their controllers to clients.
+    pub unread_history: Option<String>,
 }
 
 impl Excused {
@@ -84,6 +86,10 @@ impl Excused {
             let names: Vec<&str> = data.iter().map(|data| data.name()).collect();
             format!("{reason}: {}", names.join(", "))
         };
-        reasons.into_iter().filter(|(_, data)| !data.is_empty()).map(sentence).collect()
+        let of_history = self
+            .unread_history
+            .iter()
+            .map(|why| format!("not checked: recent failures and elections: {why}"));
+        reasons.into_iter().filter(|(_, data)| !data.is_empty()).map(sentence).chain(of_history).collect()
     }
 }

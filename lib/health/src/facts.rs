@@ -1,6 +1,6 @@
 //! Everything that is known about a cluster. Commands read it once, and the screen derives it from its polls.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{ClusterNode, QuorumStatus, Reassignment, Reassignments, TopicPartition};
@@ -12,6 +12,7 @@ use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::data::Data;
+use crate::fact::{Fact, Missing};
 use crate::group::GroupSummary;
 use crate::history::History;
 use crate::nodes::{NodeFacts, Settings};
@@ -33,51 +34,106 @@ pub struct ConnectFacts {
 }
 
 /// Facts about a cluster. Collectors leave out what is too old to rely on.
-#[derive(Clone, Debug, Default)]
+///
+/// There is no default, because an empty value looks healthy. Collectors start from [`Facts::unread`].
+#[derive(Clone, Debug)]
 pub struct Facts {
-    /// Data that is incomplete, so that the absence of an object means nothing.
-    pub unknown: BTreeSet<Data>,
     /// Reason why no broker answers. All other facts are then old.
     pub no_answer: Option<String>,
     /// True if that reason is a failed login.
     pub is_login_failed: bool,
-    /// Brokers, including fenced ones if the cluster reports them; empty if unknown.
-    pub brokers: Vec<ClusterNode>,
+    /// Brokers, including fenced ones if the cluster reports them.
+    pub brokers: Fact<Vec<ClusterNode>>,
     /// Brokers in service that do not answer, with the reason.
-    pub unreachable: BTreeMap<NodeId, String>,
+    pub unreachable: Fact<BTreeMap<NodeId, String>>,
     /// Features that each broker supports.
-    pub features: BTreeMap<NodeId, Vec<Feature>>,
+    pub features: Fact<BTreeMap<NodeId, Vec<Feature>>>,
     /// Answers of single nodes.
-    pub nodes: NodeFacts,
+    pub nodes: Fact<NodeFacts>,
     /// Topics with their partitions.
-    pub topics: Vec<Topic>,
+    pub topics: Fact<Vec<Topic>>,
     /// Configs of topics.
-    pub topic_configs: BTreeMap<String, Settings>,
+    pub topic_configs: Fact<BTreeMap<String, Settings>>,
     /// Kind and release of the cluster.
     pub profile: ClusterProfile,
-    /// Last known state of the quorum; absent without KRaft.
-    pub quorum: Option<QuorumStatus>,
-    /// Reason why no controller answers. The quorum, the leaders and the ISRs are then old.
-    pub silent_quorum: Option<String>,
-    /// Reassignments in progress; absent if unknown.
-    pub under_way: Option<BTreeMap<TopicPartition, Reassignment>>,
+    /// Last known state of the quorum; with [`Missing::NoAnswer`], it is old, as are the leaders and the ISRs.
+    pub quorum: Fact<Option<QuorumStatus>>,
+    /// Reassignments in progress.
+    pub under_way: Fact<BTreeMap<TopicPartition, Reassignment>>,
     /// Eligible leader replicas of partitions without a leader.
-    pub eligible: BTreeMap<TopicPartition, Vec<NodeId>>,
+    pub eligible: Fact<BTreeMap<TopicPartition, Vec<NodeId>>>,
     /// Groups that were measured.
-    pub groups: Vec<Arc<GroupSummary>>,
+    pub groups: Fact<Vec<Arc<GroupSummary>>>,
     /// Groups that could not be measured.
     pub unread_groups: Vec<Arc<str>>,
     /// Transactions that hang or may hang.
-    pub transactions: Vec<BlockingTransaction>,
+    pub transactions: Fact<Vec<BlockingTransaction>>,
     /// Connectors of the workers that the context names.
-    pub connect: Arc<ConnectFacts>,
+    pub connect: Fact<Arc<ConnectFacts>>,
     /// Recent events, from the metadata log or from polls.
-    pub history: History,
+    pub history: Fact<History>,
     /// Local time of the quorum's response, in milliseconds since 1970.
     pub now_ms: i64,
 }
 
 impl Facts {
+    /// Returns the facts about a cluster of which nothing has been read.
+    pub fn unread() -> Self {
+        Self {
+            no_answer: None,
+            is_login_failed: false,
+            brokers: Fact::unread(),
+            unreachable: Fact::unread(),
+            features: Fact::unread(),
+            nodes: Fact::unread(),
+            topics: Fact::unread(),
+            topic_configs: Fact::unread(),
+            quorum: Fact::unread(),
+            under_way: Fact::unread(),
+            eligible: Fact::unread(),
+            groups: Fact::unread(),
+            transactions: Fact::unread(),
+            connect: Fact::unread(),
+            history: Fact::unread(),
+            unread_groups: Vec::new(),
+            profile: ClusterProfile::default(),
+            now_ms: 0,
+        }
+    }
+
+    /// Records why a kind of data is incomplete, in the fact that holds it.
+    pub fn mark_missing(&mut self, data: Data, reason: Missing) {
+        match data {
+            Data::Topics | Data::Replicas => self.topics.mark_missing(reason),
+            Data::TopicConfigs => self.topic_configs.mark_missing(reason),
+            Data::BrokerConfigs | Data::LogDirs | Data::DiskSpace | Data::Certificates => {
+                self.nodes.mark_missing(reason)
+            }
+            Data::Versions => self.features.mark_missing(reason),
+            Data::Quorum => self.quorum.mark_missing(reason),
+            Data::Reassignments => self.under_way.mark_missing(reason),
+            Data::Groups | Data::GroupProgress => self.groups.mark_missing(reason),
+            Data::Transactions => self.transactions.mark_missing(reason),
+            Data::Connectors => self.connect.mark_missing(reason),
+        }
+    }
+
+    /// Returns the reason why no controller answers.
+    pub fn silent_quorum(&self) -> Option<&str> {
+        match self.quorum.why_missing()? {
+            Missing::NoAnswer(why) => Some(why),
+            Missing::NotRead | Missing::NotOffered | Missing::Unavailable(_) => None,
+        }
+    }
+
+    /// Returns the reason why the recent events could not be read from the metadata log.
+    pub fn unread_history(&self) -> Option<String> {
+        match self.history.why_missing()? {
+            Missing::Unavailable(why) | Missing::NoAnswer(why) => Some(why.clone()),
+            Missing::NotRead | Missing::NotOffered => None,
+        }
+    }
+
     /// Returns the fault tolerance of a quorum that has a leader and knows its voters.
     pub fn margin(&self) -> Option<FaultTolerance> {
         let quorum = self.quorum.as_ref()?;
@@ -89,7 +145,7 @@ impl Facts {
 
     /// Returns true if the quorum has no leader, or does not answer.
     pub fn is_quorum_lost(&self) -> bool {
-        self.silent_quorum.is_some() || self.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none())
+        self.silent_quorum().is_some() || self.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none())
     }
 
     /// Returns the throttle of a follower in bytes per second, if it is known to have one.
@@ -140,35 +196,27 @@ impl Facts {
         let mut history = self.history.clone();
         history.unclean_elections.retain(is_selected);
         let mut under_way = self.under_way.clone();
-        if let Some(moving) = &mut under_way {
-            moving.retain(|name, _| is_selected(name));
-        }
+        under_way.retain(|name, _| is_selected(name));
+        let mut transactions = self.transactions.clone();
+        transactions.retain(|found| is_selected(&found.topic_partition));
+        let topic_configs = topics.iter().filter_map(configs).collect_map();
 
         Self {
-            // A topic that is missing in this selection may exist.
-            unknown: self.unknown.iter().copied().chain([Data::Topics]).collect(),
             no_answer: self.no_answer.clone(),
+            is_login_failed: self.is_login_failed,
             brokers: self.brokers.clone(),
             unreachable: self.unreachable.clone(),
-            features: BTreeMap::new(),
             nodes: self.nodes.clone(),
-            topic_configs: topics.iter().filter_map(configs).collect_map(),
+            topics: Fact::selection(topics),
+            topic_configs: Fact::new(topic_configs, self.topic_configs.why_missing().cloned()),
+            profile: self.profile,
             quorum: self.quorum.clone(),
-            silent_quorum: self.silent_quorum.clone(),
             under_way,
             eligible: self.eligible.clone(),
-            groups: Vec::new(),
-            unread_groups: Vec::new(),
-            transactions: self
-                .transactions
-                .iter()
-                .filter(|found| is_selected(&found.topic_partition))
-                .cloned()
-                .collect(),
-            connect: Arc::default(),
+            transactions,
             history,
-            topics,
-            ..*self
+            now_ms: self.now_ms,
+            ..Self::unread()
         }
     }
 
@@ -190,18 +238,15 @@ impl Facts {
 
     /// Returns all reassignments in progress.
     pub fn reassignments(&self) -> Reassignments {
-        Reassignments {
-            under_way: self.under_way.clone().unwrap_or_default(),
-            is_unknown: self.under_way.is_none(),
-        }
+        Reassignments { under_way: (*self.under_way).clone(), is_unknown: !self.under_way.is_complete() }
     }
 
     /// Returns the reassignment of a partition.
     pub fn reassignment(&self, topic: &Topic, partition: &Partition) -> Option<&Reassignment> {
-        self.under_way
-            .as_ref()
-            .filter(|all| !all.is_empty())?
-            .get(&TopicPartition::new(topic.name.as_str(), partition.id))
+        if self.under_way.is_empty() {
+            return None;
+        }
+        self.under_way.get(&TopicPartition::new(topic.name.as_str(), partition.id))
     }
 
     /// Returns the leader and the replicas of a partition, including those that a reassignment adds.

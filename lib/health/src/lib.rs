@@ -14,6 +14,7 @@ pub mod checks;
 mod data;
 mod diagnose;
 mod expectations;
+mod fact;
 mod facts;
 mod group;
 mod history;
@@ -36,6 +37,7 @@ pub use check_id::CheckId;
 pub use data::{Data, Excused};
 pub use diagnose::{causes_of, diagnose};
 pub use expectations::Expectations;
+pub use fact::{Fact, Missing};
 pub use facts::{ConnectFacts, Facts};
 pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,

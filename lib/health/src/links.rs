@@ -97,7 +97,7 @@ impl JudgedPartition<'_> {
 
     /// Returns true if a reassignment of the partition waits for one of these nodes to join the ISR.
     fn reassignment_waits_for(&self, nodes: &BTreeSet<NodeId>, facts: &Facts) -> bool {
-        let Some(moving) = facts.under_way.as_ref().and_then(|all| all.get(&self.name)) else { return false };
+        let Some(moving) = facts.under_way.get(&self.name) else { return false };
         moving
             .awaited(facts.profile)
             .iter()

@@ -8,7 +8,7 @@ use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_with::As;
 
-use crate::snapshot::{Observation, Source, Time};
+use crate::snapshot::{Observation, Source, Time, UnknownReason};
 use crate::stored_as::Micros;
 
 /// Failed request.
@@ -66,7 +66,10 @@ impl Purpose {
     /// Returns true if an observation shows that a request with this purpose has succeeded.
     pub fn is_fulfilled_by(self, seen: &Observation) -> bool {
         match seen {
-            Observation::Quorum(seen) => self == Self::Quorum && seen.value.is_ok(),
+            // `Failed` stands for a quorum that works, but is slow.
+            Observation::Quorum(seen) => {
+                self == Self::Quorum && matches!(seen.value, Ok(_) | Err(UnknownReason::Failed(_)))
+            }
             Observation::Cluster(_) => self == Self::Brokers,
             Observation::Topics(seen) if seen.source == Source::MetadataLog => self == Self::MetadataLog,
             Observation::Topics(_) => matches!(self, Self::AllTopics | Self::ShownTopics),

@@ -53,7 +53,7 @@ fn can_run(facts: &Facts, remedy: &Remedy) -> bool {
     match facts.profile.store {
         MetadataStore::KRaft => !facts.is_quorum_lost(),
         // Only the controller lists and starts moves, and it may be the broker that does not answer.
-        MetadataStore::ZooKeeper => !is_move || facts.under_way.is_some(),
+        MetadataStore::ZooKeeper => !is_move || facts.under_way.is_complete(),
         // Such services place replicas and leaders themselves.
         MetadataStore::Undisclosed => !is_move,
     }
@@ -80,7 +80,7 @@ fn plan(facts: &Facts, remedy: &Remedy) -> Option<Plan> {
             vec![plan::plan(&PlanCluster::from(facts), &drain.into()).ok()?.moves.into()]
         }
         Remedy::CancelStalledMoves => {
-            let mut stalled = facts.under_way.clone()?;
+            let mut stalled = facts.under_way.if_complete()?.clone();
             let is_out_of_service = |id: &_| facts.in_service().all(|broker| broker.id != *id);
             stalled.retain(|_, moving| moving.awaited(facts.profile).iter().any(is_out_of_service));
             vec![Change::CancelMoves(stalled)]
@@ -143,6 +143,7 @@ fn sample(facts: &Facts, remedy: &Remedy) -> Facts {
 #[cfg(test)]
 mod tests {
     use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
+    use kr_health::Fact;
     use kr_health::nodes::Setting;
     use kr_kafka::profile::ClusterProfile;
     use kr_wire::ids::PartitionId;
@@ -173,12 +174,17 @@ mod tests {
         let settings = [(MIN_ISR.to_owned(), Setting { value: min_isr.to_string(), is_own: true })];
 
         Facts {
-            brokers: [1, 2, 3].map(broker).into(),
-            topics: vec![Topic { name: "t".to_owned(), id: None, is_internal: false, partitions }],
-            topic_configs: [("t".to_owned(), settings.into())].into(),
-            under_way: Some(Default::default()),
+            brokers: Fact::complete([1, 2, 3].map(broker).into()),
+            topics: Fact::complete(vec![Topic {
+                name: "t".to_owned(),
+                id: None,
+                is_internal: false,
+                partitions,
+            }]),
+            topic_configs: Fact::complete([("t".to_owned(), settings.into())].into()),
+            under_way: Fact::complete(Default::default()),
             profile: ClusterProfile::new(MetadataStore::KRaft, "3.6"),
-            ..Facts::default()
+            ..Facts::unread()
         }
     }
 
@@ -204,7 +210,7 @@ mod tests {
         let is_advised = |store, lists_moves: bool| {
             let mut facts = cluster(&[3], 1, &[&[1, 3]]);
             facts.profile.store = store;
-            facts.under_way = lists_moves.then(Default::default);
+            facts.under_way = if lists_moves { Fact::complete(Default::default()) } else { Fact::unread() };
             advice(&facts).contains("drain")
         };
 
@@ -236,7 +242,7 @@ mod tests {
                 adding: adding.iter().copied().map(NodeId).collect(),
                 removing: Vec::new(),
             };
-            facts.under_way = Some([(TopicPartition::new("t", PartitionId(0)), moving)].into());
+            facts.under_way = Fact::complete([(TopicPartition::new("t", PartitionId(0)), moving)].into());
             assert_eq!(advice(&facts).contains("cancel --stalled"), is_advised, "{min_isr}");
         }
     }

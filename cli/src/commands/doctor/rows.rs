@@ -66,7 +66,7 @@ pub struct FindingRow {
 pub(super) struct DoctorSummary {
     /// Causes, the most urgent first.
     pub(super) causes: Vec<CauseRow>,
-    /// Data that is not checked, because the cluster does not offer it or the context expects its denial.
+    /// Data that is not checked, because the cluster does not offer it, the context expects its denial, or only controllers have it.
     pub(super) excused: Vec<String>,
 }
 

@@ -10,7 +10,7 @@ use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
 use kr_collect::GroupSurvey;
 use kr_connect::Connect;
-use kr_health::{Cause, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
+use kr_health::{Cause, Fact, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
 use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
@@ -271,5 +271,5 @@ async fn causes_in_cluster(
     }
     let topics = groups.iter().flat_map(|group| &group.topics).map(|topic| topic.topic.to_string()).collect();
     let reading = Reading::of(client, &Wanted { topics: Some(topics), connect, ..Wanted::causes() }).await?;
-    Ok(diagnose(&Facts { groups, unread_groups, ..reading.facts }))
+    Ok(diagnose(&Facts { groups: Fact::selection(groups), unread_groups, ..reading.facts }))
 }

@@ -10,7 +10,9 @@ use std::time::Duration;
 use kr_client::admin::{Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_health::partition::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
-use kr_health::{AddedReplicas, Cause, Confidence, Data, Facts, Replication, Subject, causes_of, diagnose};
+use kr_health::{
+    AddedReplicas, Cause, Confidence, Data, Facts, Missing, Replication, Subject, causes_of, diagnose,
+};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
 use kr_ops::partition::observe::{self, Replicas};
@@ -247,7 +249,7 @@ fn row(
     };
 
     let subject = Subject::Partition(topic_partition.clone());
-    let moving = cluster.under_way.as_ref().and_then(|all| all.get(topic_partition));
+    let moving = cluster.under_way.get(topic_partition);
     let facts = PartitionEvidence {
         name: topic_partition.to_string(),
         replicas: now.iter().map(observations).collect(),
@@ -261,7 +263,7 @@ fn row(
         adding: moving.map(|moving| moving.adding.clone()).unwrap_or_default(),
         awaited: moving.map(|moving| moving.awaited(cluster.profile)).unwrap_or_default(),
         causes: causes_of(&subject, cluster, causes).into_iter().map(Arc::new).collect(),
-        is_adding_unknown: cluster.unknown.contains(&Data::Reassignments),
+        is_adding_unknown: cluster.under_way.why_missing().is_some_and(|why| *why != Missing::NotOffered),
         transactions: cluster
             .transactions
             .iter()

@@ -61,7 +61,7 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
 fn has_no_controller(state: &ClusterState) -> bool {
     let lacks_leader = match state.quorum.as_ref().map(|seen| &seen.value) {
         Some(Ok(quorum)) => quorum.leader.is_none(),
-        Some(Err(gap)) => matches!(gap, UnknownReason::Failed(_) | UnknownReason::Unreachable(_)),
+        Some(Err(gap)) => matches!(gap, UnknownReason::Unreachable(_)),
         None => true,
     };
     lacks_leader || state.is_quorum_lost()

@@ -265,7 +265,8 @@ impl PollProgress {
 
     /// Returns the state if at least the metadata has arrived, even if the controller or a broker does not respond.
     fn finish(self, time_limit: Duration) -> Result<ClusterState, CliError> {
-        let Self { mut cluster, last_failure, quorum_failure, .. } = self;
+        let Self { mut cluster, last_failure, quorum_failure, has_metadata_log, .. } = self;
+        cluster.traffic.is_exact = has_metadata_log;
         // Set the current time, on which alarms depend.
         cluster.tick(system_time());
         if !has_metadata(&cluster) {
@@ -279,7 +280,7 @@ impl PollProgress {
 
         if cluster.quorum.is_none() {
             let why = quorum_failure.unwrap_or_else(|| "no answer; see `kr doctor`".to_owned());
-            let gap = UnknownReason::Failed(why.into());
+            let gap = UnknownReason::Unreachable(why.into());
             cluster.quorum = Some(ObservedValue::new(Err(gap), cluster.now, Source::Quorum));
         }
         Ok(cluster)

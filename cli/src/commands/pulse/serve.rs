@@ -146,7 +146,7 @@ impl Exporter {
             Metrics::new("kr_pulse", pulse.cluster_id.clone())
         };
         let connection_facts =
-            Facts { no_answer, is_login_failed: state.unrecorded.advice.is_login, ..Facts::default() };
+            Facts { no_answer, is_login_failed: state.unrecorded.advice.is_login, ..Facts::unread() };
         let causes: Vec<_> = diagnose(&connection_facts).iter().map(CauseRow::from).collect();
         metrics::add_causes(&mut all, &causes);
 

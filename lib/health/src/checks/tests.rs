@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::CauseKind::*;
+use crate::fact::Fact;
 use crate::{BlockingTransaction, CauseKind, GroupProblem, GroupSummary, GroupVerdict, TopicLag};
 use kr_client::admin::{ClusterNode, QuorumReplica, QuorumStatus, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
@@ -84,26 +85,32 @@ pub(crate) fn healthy() -> Facts {
     };
     let each = [1, 2, 3].map(NodeId);
     Facts {
-        brokers: [1, 2, 3].map(broker).into(),
-        topics: vec![offsets, orders],
-        topic_configs: ["orders", "__consumer_offsets"].map(|name| (name.to_owned(), of_topic())).into(),
-        nodes: NodeFacts {
+        brokers: Fact::complete([1, 2, 3].map(broker).into()),
+        topics: Fact::complete(vec![offsets, orders]),
+        topic_configs: Fact::complete(
+            ["orders", "__consumer_offsets"].map(|name| (name.to_owned(), of_topic())).into(),
+        ),
+        nodes: Fact::complete(NodeFacts {
             configs: each.map(|id| (id, of_broker())).into(),
             log_dirs: each.map(|id| (id, vec![dir()])).into(),
             ..NodeFacts::default()
-        },
-        features: each.map(|id| (id, vec![feature()])).into(),
-        quorum: Some(QuorumStatus {
+        }),
+        features: Fact::complete(each.map(|id| (id, vec![feature()])).into()),
+        quorum: Fact::complete(Some(QuorumStatus {
             leader: Some(NodeId(1)),
             leader_epoch: Some(LeaderEpoch(4)),
             high_watermark: Some(Offset(100)),
             voters: [1, 2, 3].map(replica).into(),
             observers: Vec::new(),
             nodes: Vec::new(),
-        }),
-        under_way: Some(BTreeMap::new()),
+        })),
+        under_way: Fact::complete(BTreeMap::new()),
+        unreachable: Fact::complete(BTreeMap::new()),
+        groups: Fact::complete(Vec::new()),
+        transactions: Fact::complete(Vec::new()),
+        history: Fact::complete(crate::History::default()),
         now_ms: NOW,
-        ..Facts::default()
+        ..Facts::unread()
     }
 }
 
@@ -134,7 +141,7 @@ pub(crate) fn moving(facts: &mut Facts, adding: i32) {
     let name = TopicPartition::new("orders", PartitionId(0));
     let moving =
         Reassignment { replicas: nodes(&[1, 2, 3, adding]), adding: nodes(&[adding]), removing: Vec::new() };
-    facts.under_way = Some(BTreeMap::from([(name, moving)]));
+    *facts.under_way = BTreeMap::from([(name, moving)]);
 }
 
 fn many(facts: &mut Facts, replicas: &[i32]) {
@@ -221,7 +228,7 @@ pub(crate) const CASES: &[Case] = &[
     ("Q05", |f| f.quorum.as_mut().unwrap().voters.truncate(1)),
     ("Q06", |f| f.now_ms -= 60_000),
     ("Q07", |f| {
-        f.quorum = None;
+        *f.quorum = None;
         f.profile.store = kr_kafka::profile::MetadataStore::ZooKeeper;
     }),
     ("A01", |f| moving(f, 2)),
@@ -319,8 +326,8 @@ pub(crate) fn with_sink(state: State, other_cluster: Option<&str>, problem: Opti
     };
     let connect = ConnectFacts { connectors: vec![sink], other_cluster: other_cluster.map(str::to_owned) };
     Facts {
-        connect: connect.into(),
-        groups: Vec::from_iter(problem.map(|kind| group(kind).into())),
+        connect: Fact::complete(connect.into()),
+        groups: Fact::complete(Vec::from_iter(problem.map(|kind| group(kind).into()))),
         ..healthy()
     }
 }

@@ -26,12 +26,14 @@ mod tests {
     use super::*;
     use crate::checks::tests::{group, healthy, orders, partition};
     use crate::diagnose::tests::{fence, summaries};
+    use crate::fact::Fact;
     use crate::kind::CauseKind;
     use crate::nodes::Process;
 
     #[test]
     fn ignored_objects_are_counted_and_never_hide_a_broker() {
-        let mut facts = Facts { groups: vec![group(CauseKind::StuckGroup).into()], ..healthy() };
+        let mut facts =
+            Facts { groups: Fact::complete(vec![group(CauseKind::StuckGroup).into()]), ..healthy() };
         orders(&mut facts).partitions[0] = partition(0, &[3]);
         fence(&mut facts, 3, Process::Down);
         let all = vec!["*".to_owned()];

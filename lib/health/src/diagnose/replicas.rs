@@ -115,7 +115,7 @@ fn take_lagging(facts: &Facts, links: &mut Links<'_>) -> Option<Cause> {
         partition.count_for(&mut cause, facts);
     }
 
-    if facts.under_way.is_none() {
+    if !facts.under_way.is_complete() {
         cause.evidence.push("reassignments are unknown: one may be adding these replicas".to_owned());
     }
     let example = operand(&partitions.first()?.name.to_string());

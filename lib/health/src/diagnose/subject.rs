@@ -65,7 +65,7 @@ fn facts_of(subject: &Subject, facts: &Facts) -> Facts {
     let named = |name: &str| facts.topics.iter().find(|topic| topic.name == name).cloned();
 
     let topics: Vec<Topic> = match subject {
-        Subject::Node(_) | Subject::Connector(_) => facts.topics.clone(),
+        Subject::Node(_) | Subject::Connector(_) => facts.topics.to_vec(),
         Subject::Topic(name) => named(name).into_iter().collect(),
         Subject::Partition(wanted) => {
             let mut topic = named(&wanted.topic);

@@ -6,6 +6,7 @@ use kr_wire::ids::NodeId;
 
 use crate::CauseKind::*;
 use crate::checks::tests::{CASES, group, healthy, orders, partition, transaction};
+use crate::fact::Fact;
 use crate::nodes::Process;
 use crate::{BrokerEvent, BrokerStep, Cause, Facts, GroupSummary, History, checks, diagnose};
 
@@ -67,7 +68,7 @@ fn every_symptom_has_a_cause_with_a_command_and_advice_has_none() {
 #[test]
 fn group_that_stalls_where_a_cut_off_broker_led_is_its_effect() {
     let kinds = |broker: i32| {
-        let mut facts = Facts { groups: vec![group(StuckGroup).into()], ..healthy() };
+        let mut facts = Facts { groups: Fact::complete(vec![group(StuckGroup).into()]), ..healthy() };
         fence(&mut facts, broker, Process::Running);
         diagnose(&facts).iter().map(|cause| cause.kind).collect::<Vec<_>>()
     };
@@ -79,7 +80,7 @@ fn group_that_stalls_where_a_cut_off_broker_led_is_its_effect() {
 #[test]
 fn group_is_blamed_only_if_it_can_read_and_commit() {
     let after_failure = |stage: fn(&mut Facts)| {
-        let mut facts = Facts { groups: vec![group(StuckGroup).into()], ..healthy() };
+        let mut facts = Facts { groups: Fact::complete(vec![group(StuckGroup).into()]), ..healthy() };
         stage(&mut facts);
         fence(&mut facts, 3, Process::Down);
         diagnose(&facts).iter().map(|cause| (cause.kind, cause.effects.blocked_groups)).collect::<Vec<_>>()
@@ -91,8 +92,8 @@ fn group_is_blamed_only_if_it_can_read_and_commit() {
         [(BrokerDown, 1)]
     );
     let blocked = Facts {
-        groups: vec![group(BlockedGroup).into()],
-        transactions: vec![transaction(None)],
+        groups: Fact::complete(vec![group(BlockedGroup).into()]),
+        transactions: Fact::complete(vec![transaction(None)]),
         ..healthy()
     };
     assert_eq!(summaries(&blocked), ["hanging transaction in orders-0: 1 group blocked"]);
@@ -107,6 +108,9 @@ fn group_without_members_is_the_first_note() {
     };
     let groups = vec![note("old", LostRecords), note("shop", StoppedGroup), group(SlowGroup).into()];
 
-    let kinds: Vec<_> = diagnose(&Facts { groups, ..healthy() }).iter().map(|cause| cause.kind).collect();
+    let kinds: Vec<_> = diagnose(&Facts { groups: Fact::complete(groups), ..healthy() })
+        .iter()
+        .map(|cause| cause.kind)
+        .collect();
     assert_eq!(kinds, [SlowGroup, StoppedGroup, LostRecords]);
 }

@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 use super::declaration::Problem;
 use crate::cause::{Cause, Effects};
 use crate::check_id::CheckId;
-use crate::data::Data;
+use crate::fact::Missing;
 use crate::facts::Facts;
 use crate::history::RESTART_TAKES;
 use crate::kind::{CauseKind, Family};
@@ -123,7 +123,7 @@ fn sign_of_life(facts: &Facts, id: NodeId) -> Option<&'static str> {
 
 /// Returns true if a node leads the quorum, or has just fetched from its leader.
 fn follows_quorum(facts: &Facts, id: NodeId) -> bool {
-    let Some(quorum) = &facts.quorum else { return false };
+    let Some(quorum) = facts.quorum.as_ref() else { return false };
     let mut own = quorum.voters.iter().chain(&quorum.observers).filter(|replica| replica.id == id);
     !facts.is_quorum_lost() && own.any(|replica| ReplicaProgress::of(quorum, replica).keeps_up())
 }
@@ -161,7 +161,8 @@ pub(crate) fn excuse_restart(facts: &Facts, cause: &mut Cause) {
 
     let mut affected =
         facts.topics.iter().filter(|topic| cause.scope.partitions.contains_key(topic.name.as_str()));
-    if facts.unknown.contains(&Data::TopicConfigs) && affected.any(|topic| facts.min_isr(topic).is_none()) {
+    let are_configs_unavailable = matches!(facts.topic_configs.why_missing(), Some(Missing::Unavailable(_)));
+    if are_configs_unavailable && affected.any(|topic| facts.min_isr(topic).is_none()) {
         return;
     }
     cause.severity = Severity::Information;
@@ -204,6 +205,7 @@ mod tests {
     use crate::BrokerStep::{Fenced, ShuttingDown};
     use crate::checks::tests::{healthy, orders, partition};
     use crate::diagnose::tests::{fence, lagging, steps_of_broker_3, summaries};
+    use crate::fact::Fact;
 
     #[test]
     fn failed_node_is_one_cause_that_names_the_state_of_its_process() {
@@ -222,14 +224,15 @@ mod tests {
     #[test]
     fn clean_shutdown_is_a_note_only_while_it_is_recent_and_harmless() {
         let is_alarm = |stage: fn(&mut Facts)| {
-            let mut facts = Facts { history: steps_of_broker_3(&[ShuttingDown, Fenced]), ..healthy() };
+            let mut facts =
+                Facts { history: Fact::complete(steps_of_broker_3(&[ShuttingDown, Fenced])), ..healthy() };
             stage(&mut facts);
             fence(&mut facts, 3, Process::Down);
             crate::diagnose(&facts)[0].is_alarm()
         };
 
         assert!(!is_alarm(|_| ()));
-        assert!(is_alarm(|facts| facts.history = steps_of_broker_3(&[Fenced])), "crash");
+        assert!(is_alarm(|facts| *facts.history = steps_of_broker_3(&[Fenced])), "crash");
         assert!(is_alarm(|facts| facts.history.broker_events[1].age = RESTART_TAKES), "does not return");
         assert!(is_alarm(|facts| orders(facts).partitions[0] = partition(0, &[1, 3])), "below min ISR");
     }
@@ -244,7 +247,7 @@ mod tests {
         facts.quorum.as_mut().unwrap().voters[2].last_fetch_ms = Some(0);
         assert_eq!(crate::diagnose(&facts)[0].kind, CauseKind::BrokerFrozen);
 
-        facts.quorum = None;
+        *facts.quorum = None;
         facts.profile.store = MetadataStore::ZooKeeper;
         assert_eq!(crate::diagnose(&facts)[0].kind, CauseKind::BrokerUnreachable);
     }
@@ -252,7 +255,8 @@ mod tests {
     #[test]
     fn broker_that_is_silent_just_before_or_after_its_restart_is_a_note() {
         for steps in [&[ShuttingDown][..], &[ShuttingDown, Fenced, crate::BrokerStep::Unfenced]] {
-            let mut facts = Facts { history: steps_of_broker_3(steps), ..lagging(&[(3, 1), (3, 2)]) };
+            let mut facts =
+                Facts { history: Fact::complete(steps_of_broker_3(steps)), ..lagging(&[(3, 1), (3, 2)]) };
             facts.unreachable.insert(NodeId(3), "refused".to_owned());
             assert_eq!(crate::diagnose(&facts)[0].is_alarm(), steps == [ShuttingDown], "as a leader");
 

@@ -44,6 +44,7 @@ mod tests {
     use crate::BrokerStep::{Fenced, ShuttingDown, Unfenced};
     use crate::checks::tests::healthy;
     use crate::diagnose::tests::steps_of_broker_3;
+    use crate::fact::Fact;
 
     #[test]
     fn only_repeated_fencings_without_a_shutdown_are_an_alarm() {
@@ -52,7 +53,7 @@ mod tests {
             ([Fenced, Unfenced].repeat(2), 0),
             ([ShuttingDown, Fenced, Unfenced].repeat(3), 0),
         ] {
-            let facts = Facts { history: steps_of_broker_3(&steps), ..healthy() };
+            let facts = Facts { history: Fact::complete(steps_of_broker_3(&steps)), ..healthy() };
             assert_eq!(find(&facts).len(), causes, "{steps:?}");
         }
     }

@@ -34,7 +34,7 @@ fn without_leader(facts: &Facts) -> Cause {
     let ids = comma_separated(&down);
     let (title, next) = match down.len() {
         // Silence does not show that there is no leader.
-        _ if has_majority && facts.silent_quorum.is_some() => (
+        _ if has_majority && facts.silent_quorum().is_some() => (
             "the quorum does not answer in time, although a majority of controllers runs".to_owned(),
             "allow more time with --timeout, or check the network between the controllers and their logs"
                 .to_owned(),
@@ -60,7 +60,7 @@ fn without_leader(facts: &Facts) -> Cause {
     let doubt = if has_majority {
         Some("the controllers are slow or cannot reach each other, or a voter has lost its disk and with it its vote".to_owned())
     } else if probes.is_empty() {
-        facts.silent_quorum.clone()
+        facts.silent_quorum().map(str::to_owned)
     } else if !can_reach_any(probes) {
         Some("the controllers may also be closed to this machine".to_owned())
     } else {
@@ -112,14 +112,12 @@ mod tests {
     use crate::CauseKind::StuckRebalance;
     use crate::checks::tests::{group, healthy, nodes};
     use crate::diagnose::tests::{summaries, titles};
+    use crate::fact::{Fact, Missing};
 
     #[test]
     fn lost_quorum_owns_its_dead_brokers_and_stuck_rebalances() {
-        let mut facts = Facts {
-            silent_quorum: Some("no answer".to_owned()),
-            groups: vec![group(StuckRebalance).into()],
-            ..healthy()
-        };
+        let mut facts = Facts { groups: Fact::complete(vec![group(StuckRebalance).into()]), ..healthy() };
+        facts.quorum.mark_missing(Missing::NoAnswer("no answer".to_owned()));
         facts.unreachable.extend(nodes(&[2, 3]).into_iter().map(|id| (id, "refused".to_owned())));
         let wanted = "the quorum is lost: controllers 2,3 do not answer: 2 partitions led by brokers that do not answer, 1 group blocked";
         assert_eq!(summaries(&facts), [wanted]);
@@ -136,7 +134,8 @@ mod tests {
                 "the quorum does not answer in time, although a majority of controllers runs",
             ),
         ] {
-            let mut facts = Facts { quorum: None, silent_quorum: Some("no answer".to_owned()), ..healthy() };
+            let mut facts =
+                Facts { quorum: Fact::missing(Missing::NoAnswer("no answer".to_owned())), ..healthy() };
             let probe = |(id, process)| VoterProbe { id: Some(NodeId(id)), address: String::new(), process };
             facts.nodes.voters = (7..).zip(processes).map(probe).collect();
             assert_eq!(titles(&facts), [title]);

@@ -127,6 +127,7 @@ mod tests {
     use crate::BrokerStep::{Fenced, ShuttingDown, Unfenced};
     use crate::diagnose;
     use crate::diagnose::tests::{lagging, steps_of_broker_3, titles};
+    use crate::fact::Fact;
 
     #[test]
     fn pattern_of_lagging_followers_tells_a_link_from_a_broker() {
@@ -149,7 +150,8 @@ mod tests {
             (&[ShuttingDown, Fenced, Unfenced], false),
             (&[Fenced, Unfenced], true),
         ] {
-            let facts = Facts { history: steps_of_broker_3(steps), ..lagging(&[(3, 1), (3, 2)]) };
+            let facts =
+                Facts { history: Fact::complete(steps_of_broker_3(steps)), ..lagging(&[(3, 1), (3, 2)]) };
             assert_eq!(diagnose(&facts)[0].is_alarm(), is_alarm, "{steps:?}");
         }
     }

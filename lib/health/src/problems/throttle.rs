@@ -29,7 +29,7 @@ pub(crate) fn find(facts: &Facts, links: &Links<'_>) -> Option<Explained> {
 
 /// Advises to remove the throttle only if no reassignment needs it.
 fn advice(facts: &Facts) -> &'static str {
-    match &facts.under_way {
+    match facts.under_way.if_complete() {
         Some(moving) if moving.is_empty() => "raise the throttle, or remove it: `kr throttle clear --stale`",
         _ => "raise the throttle, which a reassignment may need; see `kr throttle list`",
     }

@@ -44,7 +44,7 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
 fn shortfall(facts: &Facts) -> Option<ThrottleShortfall> {
     let mut shortfall = facts.nodes.throttle_shortfall.clone()?;
     shortfall.partitions.retain(|name| {
-        let has_ended = facts.under_way.as_ref().is_some_and(|moving| !moving.contains_key(name));
+        let has_ended = facts.under_way.if_complete().is_some_and(|moving| !moving.contains_key(name));
         !has_ended && facts.topics.iter().any(|topic| *topic.name == *name.topic)
     });
     (!shortfall.partitions.is_empty()).then_some(shortfall)
@@ -61,7 +61,7 @@ mod tests {
         let mut facts = falling_behind();
         assert!(find(&facts).unwrap().concerns(&Subject::Topic("orders".into())));
 
-        facts.under_way = Some(Default::default());
+        facts.under_way.clear();
         assert_eq!(find(&facts), None);
     }
 }

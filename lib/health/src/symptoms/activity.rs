@@ -24,7 +24,7 @@ pub const CHECKS: &[Check] = &[
         rule: Rule {
             needs: &[Data::Reassignments],
             judge: |facts| {
-                let count = facts.under_way.as_ref().map_or(0, std::collections::BTreeMap::len);
+                let count = facts.under_way.len();
                 if count == 0 {
                     Vec::new()
                 } else {
@@ -52,7 +52,7 @@ pub const CHECKS: &[Check] = &[
             needs: &[Data::Reassignments],
             judge: |facts| {
                 let alive: BTreeSet<_> = facts.in_service().map(|broker| broker.id).collect();
-                let moving = facts.under_way.iter().flatten();
+                let moving = facts.under_way.iter();
                 let waits = moving.filter_map(|(name, moving)| {
                     let missing =
                         moving.awaited(facts.profile).into_iter().find(|node| !alive.contains(node))?;
@@ -82,7 +82,7 @@ pub const CHECKS: &[Check] = &[
 ];
 
 fn stale_throttles(facts: &Facts) -> Vec<Symptom> {
-    let Some(under_way) = &facts.under_way else { return Vec::new() };
+    let Some(under_way) = facts.under_way.if_complete() else { return Vec::new() };
     let moving: BTreeSet<&str> = under_way.keys().map(|name| &*name.topic).collect();
     let mut symptoms = Vec::new();
     for (name, settings) in facts.topic_configs.iter().filter(|(name, _)| !moving.contains(name.as_str())) {

@@ -28,7 +28,7 @@ pub const CHECKS: &[Check] = &[
         rule: Rule {
             needs: &[Data::Quorum],
             judge: |facts| {
-                let silent = facts.silent_quorum.iter().map(|why| Symptom::about(Target::Quorum, why));
+                let silent = facts.silent_quorum().into_iter().map(|why| Symptom::about(Target::Quorum, why));
                 let leaderless =
                     of_quorum(facts, |q| q.leader.is_none().then(|| "no known leader".to_owned()));
                 let mut symptoms: Vec<Symptom> = silent.chain(leaderless).collect();

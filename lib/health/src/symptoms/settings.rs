@@ -117,9 +117,7 @@ pub const CHECKS: &[Check] = &[
 /// Reports that `__consumer_offsets` is missing and needs more brokers than the cluster has.
 pub(crate) fn too_few_brokers_for_offsets(facts: &Facts) -> Vec<Symptom> {
     // The topic may also be hidden from this user.
-    if facts.unknown.contains(&Data::Topics)
-        || facts.topics.iter().any(|topic| topic.name == "__consumer_offsets")
-    {
+    if !facts.topics.is_complete() || facts.topics.iter().any(|topic| topic.name == "__consumer_offsets") {
         return Vec::new();
     }
     let is_too_high =

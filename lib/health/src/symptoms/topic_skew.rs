@@ -37,7 +37,7 @@ type Racks<'a> = BTreeMap<Option<&'a str>, Vec<NodeId>>;
 
 fn skewed_topics(facts: &Facts) -> Vec<Symptom> {
     // A later wave of a running plan may move any topic.
-    if !facts.under_way.as_ref().is_some_and(BTreeMap::is_empty) {
+    if !facts.under_way.if_complete().is_some_and(BTreeMap::is_empty) {
         return Vec::new();
     }
 
@@ -101,7 +101,7 @@ mod tests {
             }),
             ("small topic", |f| orders(f).partitions.truncate(11)),
             ("running move", |f| moving(f, 3)),
-            ("unknown moves", |f| f.under_way = None),
+            ("unknown moves", |f| f.under_way = crate::Fact::unread()),
             ("fenced broker", |f| f.brokers[2].is_fenced = Some(true)),
             ("empty cordoned broker", |f| f.nodes.cordoned = [NodeId(3)].into()),
             ("replicas on a cordoned broker", |f| f.nodes.cordoned = [NodeId(1)].into()),

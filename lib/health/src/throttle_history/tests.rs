@@ -22,7 +22,7 @@ fn throttled_move(rate: &str) -> Facts {
     orders(&mut facts).partitions =
         [0, 1].map(|id| Partition { isr: nodes(&[1, 2]), ..partition(id, &[1, 2, 3]) }).into();
     let moving = Reassignment { replicas: nodes(&[1, 2, 3]), adding: nodes(&[3]), removing: Vec::new() };
-    facts.under_way = Some([0, 1].map(|id| (name(id), moving.clone())).into());
+    *facts.under_way = [0, 1].map(|id| (name(id), moving.clone())).into();
 
     facts.nodes.throttled_leaders.insert("orders".to_owned(), "*".to_owned());
     facts.nodes.throttled.insert("orders".to_owned(), "0:3,1:3".to_owned());

@@ -4,7 +4,7 @@
 
 use kr_client::admin::TopicPartition;
 use kr_health::{
-    BlockingTransaction, BrokerState, Cause, CauseKind, Facts, Family, PartitionFinding, Reason,
+    BlockingTransaction, BrokerState, Cause, CauseKind, Fact, Facts, Family, PartitionFinding, Reason,
     ReplicaFacts, Replication,
 };
 use kr_wire::ids::NodeId;
@@ -58,7 +58,7 @@ pub fn findings(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec
     let is_elr_current = cluster.elr_age(topic_partition).is_none();
     let elr = if is_elr_current { cluster.elr.get(topic_partition) } else { None };
     let elr = elr.and_then(|seen| seen.value.eligible.as_ref().ok());
-    let throttles = Facts { nodes: cluster.node_facts(), ..Facts::default() };
+    let throttles = Facts { nodes: Fact::selection(cluster.node_facts()), ..Facts::unread() };
 
     kr_health::partition::findings(replication, elr.map(Vec::as_slice), |id| ReplicaFacts {
         throttle: throttles.replica_throttle(topic_partition, id, leader),

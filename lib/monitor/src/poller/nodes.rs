@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use kr_client::admin::QuorumStatus;
 use kr_collect::{CertificateReader, NodeRequest, ThrottleWatch};
-use kr_health::{Facts, ReplicaProgress};
+use kr_health::{Fact, Facts, Missing, ReplicaProgress};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
@@ -39,12 +39,14 @@ struct Trouble {
 impl Poller {
     /// Returns the request for the nodes as they are known now.
     pub(super) fn node_request(&self) -> NodeRequest {
+        let silence = self.nodes.is_quorum_silent.then(|| Missing::NoAnswer(String::new()));
         let mut request = NodeRequest::of(&Facts {
-            brokers: self.cluster.iter().flat_map(|cluster| &cluster.brokers).map(Broker::node).collect(),
-            unreachable: self.silent.iter().map(|id| (*id, String::new())).collect_map(),
-            quorum: self.nodes.quorum.clone(),
-            silent_quorum: self.nodes.is_quorum_silent.then(String::new),
-            ..Facts::default()
+            brokers: Fact::complete(
+                self.cluster.iter().flat_map(|cluster| &cluster.brokers).map(Broker::node).collect(),
+            ),
+            unreachable: Fact::complete(self.silent.iter().map(|id| (*id, String::new())).collect_map()),
+            quorum: Fact::new(self.nodes.quorum.clone(), silence),
+            ..Facts::unread()
         });
         request.certificates = self.nodes.certificates.clone();
         request.throttles = Some(self.nodes.throttles.clone());

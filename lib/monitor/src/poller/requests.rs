@@ -8,9 +8,10 @@ use std::time::Duration;
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
 use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, Error, Route, Topics};
-use kr_collect::probe_broker;
+use kr_collect::{QuorumError, probe_broker};
 use kr_health::nodes::Process;
 use kr_kafka::profile::MetadataStore;
+use kr_ops::cluster::unconfirmed::{no_answer_within, slow_controller};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::MetadataResponse;
@@ -35,14 +36,23 @@ const EPOCH_STEPS: usize = 64;
 pub type HealthyBrokers = Arc<[NodeId]>;
 
 /// Returns the state of the quorum, or the reason why there is none.
+///
+/// The reason is [`UnknownReason::Failed`] for a quorum that works but is slow, and [`UnknownReason::Unreachable`] for a silent one.
 pub async fn quorum(
     client: &Client,
     healthy: &[NodeId],
     hedge: &Hedge,
 ) -> Result<Known<kr_client::admin::QuorumStatus>, Error> {
-    match hedge.ask(healthy, |route| client.describe_quorum_now(route)).await {
+    // Up to two brokers are asked, one after the other.
+    let wait = client.options().timeout * 2;
+    let request = hedge.ask(healthy, |route| client.describe_quorum_now(route));
+    match kr_collect::quorum(client, wait, request).await {
         Ok(status) => Ok(Ok(status)),
-        Err(error) if error.is_unsupported() => {
+        Err(QuorumError::Slow) => {
+            Ok(Err(UnknownReason::Failed(slow_controller(client.options().request_timeout).into())))
+        }
+        Err(QuorumError::Silent) => Ok(Err(UnknownReason::Unreachable(no_answer_within(wait).into()))),
+        Err(QuorumError::Failed(error)) if error.is_unsupported() => {
             let is_migrating = client.is_migrating().await;
             let reason = match client.profile().await.store {
                 _ if is_migrating => "brokers in migration mode do not report the quorum",
@@ -53,10 +63,10 @@ pub async fn quorum(
             };
             Ok(Err(UnknownReason::Unsupported(reason.into())))
         }
-        Err(error) if matches!(convert::gap(&error), UnknownReason::Denied(_)) => {
+        Err(QuorumError::Failed(error)) if matches!(convert::gap(&error), UnknownReason::Denied(_)) => {
             Ok(Err(convert::gap(&error)))
         }
-        Err(error) => Err(error),
+        Err(QuorumError::Failed(error)) => Err(error),
     }
 }
 

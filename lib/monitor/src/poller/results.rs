@@ -38,8 +38,11 @@ impl Poller {
                 self.report_mode(id, mode).await && self.report_observation(seen).await
             }
             PollResult::Quorum(status) => {
-                self.nodes.quorum = (*status).clone().ok();
-                self.nodes.is_quorum_silent = false;
+                self.nodes.is_quorum_silent = matches!(*status, Err(UnknownReason::Unreachable(_)));
+                // The addresses of the voters are still needed if the quorum is slow or silent.
+                if !matches!(*status, Err(UnknownReason::Failed(_) | UnknownReason::Unreachable(_))) {
+                    self.nodes.quorum = (*status).clone().ok();
+                }
 
                 let quorum = status.map(|status| convert::quorum(&status));
                 if let Ok(quorum) = &quorum

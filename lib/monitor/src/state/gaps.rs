@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kr_health::GroupVerdict::{CaughtUp, Empty, Measuring, Working};
-use kr_health::{Data, Excused};
+use kr_health::{Data, Excused, Facts, Missing};
 
 use super::ClusterState;
 use super::diagnosis::{Diagnosis, GroupOverview};
@@ -25,6 +25,18 @@ impl Gap {
 
     fn is_denial(&self) -> bool {
         matches!(self.reason, UnknownReason::Denied(_))
+    }
+}
+
+impl From<&UnknownReason> for Missing {
+    fn from(reason: &UnknownReason) -> Self {
+        match reason {
+            UnknownReason::NotAsked => Self::NotRead,
+            UnknownReason::Unsupported(_) => Self::NotOffered,
+            UnknownReason::Denied(why) | UnknownReason::Unreachable(why) | UnknownReason::Failed(why) => {
+                Self::Unavailable(why.to_string())
+            }
+        }
     }
 }
 
@@ -56,7 +68,9 @@ impl ClusterState {
         {
             not_offered.insert(Data::Replicas);
         }
-        Excused { not_offered, denied: &self.denied() & &self.unrecorded.expectations.denied }
+        let denied = &self.denied() & &self.unrecorded.expectations.denied;
+        // Without the metadata log, a running view finds events by its polls.
+        Excused { not_offered, denied, unread_history: None }
     }
 
     /// Returns the data that was denied.
@@ -67,6 +81,22 @@ impl ClusterState {
             denied.insert(Data::GroupProgress);
         }
         denied
+    }
+
+    /// Records each gap in the fact that it leaves incomplete.
+    pub(super) fn mark_gaps(&self, facts: &mut Facts) {
+        // The facts have the configs of only some topics, with their own reason.
+        for gap in self.all_gaps().into_iter().filter(|gap| gap.data != Data::TopicConfigs) {
+            facts.mark_missing(gap.data, Missing::from(&gap.reason));
+        }
+    }
+
+    /// Returns the reason if the quorum is denied or slow. A lost quorum is an alarm instead.
+    fn quorum_gap(&self) -> Option<UnknownReason> {
+        match &self.quorum.as_ref()?.value {
+            Err(slow @ UnknownReason::Failed(_)) if !self.is_quorum_lost() => Some(slow.clone()),
+            value => denial(value),
+        }
     }
 
     fn is_excused(&self, data: Data, reason: &UnknownReason) -> bool {
@@ -84,7 +114,7 @@ impl ClusterState {
         let groups_gap = group_list.and_then(|(_, reasons)| reasons.first().cloned());
         let node_answers = self.watched.nodes.as_ref().map(|seen| &seen.value);
         let disks_gap = node_answers.and_then(|(_, reason)| reason.clone());
-        let quorum_gap = self.quorum.as_ref().and_then(|seen| denial(&seen.value));
+        let quorum_gap = self.quorum_gap();
         let reassignments_gap = self.moving.as_ref().and_then(|seen| denial(&seen.value));
         let mut min_isr_gaps = self.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
         let min_isr_gap = min_isr_gaps.find(|reason| **reason != UnknownReason::NotAsked).cloned();

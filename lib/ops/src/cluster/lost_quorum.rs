@@ -5,7 +5,7 @@ use std::time::Duration;
 use kr_client::{Client, Error, ErrorClass};
 use kr_collect::probe_voters;
 use kr_health::nodes::NodeFacts;
-use kr_health::{Facts, diagnose};
+use kr_health::{Fact, Facts, Missing, diagnose};
 
 use crate::error::OpsError;
 
@@ -37,9 +37,9 @@ pub async fn explaining<T>(
     }
 
     let facts = Facts {
-        silent_quorum: Some(error.to_string()),
-        nodes: NodeFacts { voters, ..NodeFacts::default() },
-        ..Facts::default()
+        quorum: Fact::missing(Missing::NoAnswer(error.to_string())),
+        nodes: Fact::selection(NodeFacts { voters, ..NodeFacts::default() }),
+        ..Facts::unread()
     };
     let hints = diagnose(&facts)
         .into_iter()

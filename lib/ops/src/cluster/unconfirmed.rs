@@ -132,6 +132,11 @@ pub fn no_controller_within(wait: Duration) -> String {
     format!("no controller answers within {:.1} s", wait.as_secs_f32())
 }
 
+/// Returns the message for an active controller that commits records, but has not answered in this time.
+pub fn slow_controller(wait: Duration) -> String {
+    format!("the active controller works, but is slow: {}", no_answer_within(wait))
+}
+
 /// Sends a simple request to every broker and to the controller.
 pub async fn find_unconfirmed_state(client: &Client) -> UnconfirmedState {
     let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();

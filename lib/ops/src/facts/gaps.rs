@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::Client;
 use kr_client::admin::Listing;
 use kr_health::checks::Check;
-use kr_health::{CheckId, Data, Excused};
+use kr_health::{CheckId, Data, Excused, Facts, Missing};
 use kr_text::list::comma_separated;
 
 use crate::error::Kind;
@@ -19,6 +19,13 @@ impl Gaps {
     /// Records a failure that leaves these kinds of data incomplete.
     pub fn add(&mut self, data: &[Data], failure: Failure) {
         self.0.entry((data.to_vec(), failure.name.clone())).or_insert((failure, 0)).1 += 1;
+    }
+
+    /// Records a failure, and returns it as the reason for a missing fact.
+    pub(super) fn unavailable(&mut self, data: Data, failure: Failure) -> Missing {
+        let reason = Missing::Unavailable(failure.message.clone());
+        self.add(&[data], failure);
+        reason
     }
 
     /// Records a failure if this user may not see all of a listing.
@@ -59,9 +66,16 @@ impl Gaps {
         denials.flat_map(|((data, _), _)| data).copied().collect()
     }
 
-    /// Returns the data that is incomplete.
-    pub fn data(&self) -> BTreeSet<Data> {
-        self.0.keys().flat_map(|(lacking, _)| lacking).copied().collect()
+    /// Records each failure in the facts that it leaves incomplete.
+    pub(super) fn mark(&self, facts: &mut Facts) {
+        for ((lacking, _), (failure, _)) in &self.0 {
+            for data in lacking {
+                // The list of reassignments stays complete if only the measurement of their throttles has failed.
+                if *data != Data::Reassignments || !facts.under_way.is_complete() {
+                    facts.mark_missing(*data, Missing::Unavailable(failure.message.clone()));
+                }
+            }
+        }
     }
 
     /// Returns one failure of each kind that affects this data.

@@ -9,14 +9,13 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::{ConfigTarget, Listing, QuorumStatus, Reassignment, TopicPartition};
 use kr_client::cluster_view::Topic;
-use kr_client::versions::NodeVersions;
 use kr_client::{Client, Error, ErrorClass, Route};
-use kr_collect::{GroupSurvey, NodeRequest, ThrottleWatch};
+use kr_collect::{GroupSurvey, NodeRequest, QuorumError, ThrottleWatch};
 use kr_connect::Connect;
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
-use kr_health::{ConnectFacts, Data, Excused, Expectations, Facts, History};
+use kr_health::{ConnectFacts, Data, Excused, Expectations, Fact, Facts, History, Missing};
 use kr_kafka::profile::MetadataStore;
 use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
@@ -83,10 +82,16 @@ impl Wanted {
             ..Self::default()
         }
     }
+
+    /// Returns a value as a fact, which is a selection unless all its data is wanted for all topics.
+    fn fact<T>(&self, data: &[Data], value: T) -> Fact<T> {
+        let is_all = self.topics.is_none() && data.iter().all(|data| self.data.contains(data));
+        if is_all { Fact::complete(value) } else { Fact::selection(value) }
+    }
 }
 
 /// Facts with the reasons why some are missing.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Reading {
     /// Facts that were read.
     pub facts: Facts,
@@ -99,7 +104,7 @@ pub struct Reading {
 impl Reading {
     /// Reads facts. Fails only if the list of brokers or topics is unavailable. Controllers report only the quorum.
     pub async fn of(client: &Client, wanted: &Wanted) -> Result<Self, OpsError> {
-        let mut reading = Self::default();
+        let mut reading = Self { facts: Facts::unread(), gaps: Gaps::default(), excused: Excused::default() };
         if client.options().controllers {
             let data = [OF_EACH_BROKER, &[Data::Topics, Data::TopicConfigs, Data::Reassignments]].concat();
             reading
@@ -110,7 +115,7 @@ impl Reading {
         } else {
             Box::pin(reading.read_from_brokers(client, wanted)).await?;
         }
-        reading.facts.unknown = reading.gaps.data();
+        reading.gaps.mark(&mut reading.facts);
         reading.excuse(wanted);
         Ok(reading)
     }
@@ -124,6 +129,7 @@ impl Reading {
 
         excused.not_offered.retain(|data| wanted.data.contains(data));
         excused.denied.retain(|data| wanted.data.contains(data));
+        excused.unread_history = self.facts.unread_history();
         self.excused = excused;
     }
 
@@ -132,17 +138,17 @@ impl Reading {
         // A broker that is cut off from the controllers keeps reporting its last state.
         client.catch_up(&[]).await;
         let nodes = async {
-            self.facts.brokers = client.describe_cluster().await?.brokers;
+            self.facts.brokers = Fact::complete(client.describe_cluster().await?.brokers);
             self.read_nodes(client).await;
             Ok(())
         };
         let ((), topics) = tokio::try_join!(nodes, client.list_topics())?;
-        self.facts.topics = topics;
+        self.facts.topics = Fact::complete(topics);
 
         self.gaps.note_hidden(client, Listing::Topics, Data::Topics).await;
         self.facts.profile = client.node_versions(Route::Any).await?.profile();
         if let Some(outdated) = unconfirmed::outdated(client)
-            && self.facts.silent_quorum.is_none()
+            && self.facts.silent_quorum().is_none()
         {
             self.gaps.add(&[Data::Topics, Data::TopicConfigs], outdated);
         }
@@ -179,41 +185,52 @@ impl Reading {
     async fn read_nodes(&mut self, client: &Client) {
         let wait = client.patience(NODE_TIMEOUT);
         let in_service: Vec<NodeId> = self.facts.in_service().map(|broker| broker.id).collect();
-        let quorum = async { (timeout(wait, established_quorum(client)).await, Timestamp::now()) };
+        let quorum =
+            async { (kr_collect::quorum(client, wait, established_quorum(client)).await, Timestamp::now()) };
         let ((quorum, now), versions) = tokio::join!(quorum, unconfirmed::versions(client, in_service, wait));
         self.facts.now_ms = now.as_millisecond();
+        self.facts.quorum = match quorum {
+            Ok(quorum) => Fact::complete(Some(quorum)),
+            Err(error) => Fact::missing(missing_quorum(error, wait, &mut self.gaps)),
+        };
 
-        // The outer error is the timeout, and the inner one the failure of the request.
-        match quorum {
-            Ok(Ok(quorum)) => self.facts.quorum = Some(quorum),
-            Ok(Err(Error::Unsupported { .. })) => {}
-            Ok(Err(error)) if error.class() == ErrorClass::Denied || error.is_unsupported() => {
-                self.gaps.add(&[Data::Quorum], Failure::of("quorum", &error));
-            }
-            Ok(Err(error)) => self.facts.silent_quorum = Some(with_causes(&error)),
-            Err(_) if has_committed_since(client, &versions).await => {
-                let message = format!("the active controller works, but is slow: {}", no_answer_within(wait));
-                let late = silent("quorum", &message).hint("allow more time with --timeout");
-                self.gaps.add(&[Data::Quorum], late);
-            }
-            Err(_) => self.facts.silent_quorum = Some(no_answer_within(wait)),
-        }
-        if self.facts.silent_quorum.is_some() {
-            let failure = silent("quorum", &unconfirmed::no_controller_within(wait));
-            self.gaps.add(&[Data::Quorum, Data::Reassignments], failure);
-        }
-
+        let mut features = BTreeMap::new();
+        let mut unreachable = BTreeMap::new();
         for (broker, answer) in versions {
             match answer {
-                Ok(versions) => drop(self.facts.features.insert(broker, versions.features)),
+                Ok(versions) => drop(features.insert(broker, versions.features)),
                 Err(Unanswered { why, .. }) => {
                     let target = format!("broker {broker}");
                     self.gaps.add(OF_EACH_BROKER, silent(&target, &format!("{target} does not answer")));
-                    self.facts.unreachable.insert(broker, why);
+                    unreachable.insert(broker, why);
                 }
             }
         }
+        self.facts.features = Fact::complete(features);
+        self.facts.unreachable = Fact::new(unreachable, self.facts.brokers.why_missing().cloned());
     }
+}
+
+/// Records the gap that an unknown quorum leaves, and returns its reason.
+fn missing_quorum(error: QuorumError, wait: Duration, gaps: &mut Gaps) -> Missing {
+    let why = match error {
+        QuorumError::Failed(Error::Unsupported { .. }) => return Missing::NotOffered,
+        QuorumError::Failed(error) if error.class() == ErrorClass::Denied || error.is_unsupported() => {
+            return gaps.unavailable(Data::Quorum, Failure::of("quorum", &error));
+        }
+        QuorumError::Slow => {
+            let late = silent("quorum", &unconfirmed::slow_controller(wait));
+            return gaps.unavailable(Data::Quorum, late.hint("allow more time with --timeout"));
+        }
+        QuorumError::Failed(error) => with_causes(&error),
+        QuorumError::Silent => no_answer_within(wait),
+    };
+
+    gaps.add(
+        &[Data::Quorum, Data::Reassignments],
+        silent("quorum", &unconfirmed::no_controller_within(wait)),
+    );
+    Missing::NoAnswer(why)
 }
 
 /// Describes the quorum, and gives a leader that was just elected the time to hear from the other voters.
@@ -231,67 +248,48 @@ async fn established_quorum(client: &Client) -> Result<QuorumStatus, Error> {
     }
 }
 
-/// Returns true if new metadata keeps reaching the brokers, which needs a quorum with a leader. An idle controller commits
-/// a record every 500 ms (`metadata.max.idle.interval.ms`).
-async fn has_committed_since(
-    client: &Client,
-    earlier: &BTreeMap<NodeId, Result<NodeVersions, Unanswered>>,
-) -> bool {
-    let newest = |answers: &BTreeMap<NodeId, Result<NodeVersions, Unanswered>>| {
-        answers.values().flatten().filter_map(NodeVersions::applied_offset).max()
-    };
-    let Some(before) = newest(earlier) else { return false };
-
-    let answering = earlier.iter().filter(|(_, answer)| answer.is_ok()).map(|(id, _)| *id);
-    let later = unconfirmed::versions(client, answering, client.patience(NODE_TIMEOUT)).await;
-    newest(&later) > Some(before)
-}
-
 /// Requests the reassignments, which only the controller knows.
 async fn reassignments(
     client: &Client,
     facts: &Facts,
     gaps: &mut Gaps,
-) -> Option<BTreeMap<TopicPartition, Reassignment>> {
-    if facts.silent_quorum.is_some() {
-        return None;
+) -> Fact<BTreeMap<TopicPartition, Reassignment>> {
+    if facts.silent_quorum().is_some() {
+        return Fact::unread();
     }
 
     // With ZooKeeper, the request goes to one broker, which may be among those that do not answer.
     let may_be_silent = facts.profile.store == MetadataStore::ZooKeeper && !facts.unreachable.is_empty();
     let wait = if may_be_silent { client.patience(NODE_TIMEOUT) } else { Duration::MAX };
-    let Ok(listed) = timeout(wait, client.list_reassignments(None)).await else {
-        gaps.add(&[Data::Reassignments], silent("reassignments", &unconfirmed::no_controller_within(wait)));
-        return None;
+    let failure = match timeout(wait, client.list_reassignments(None)).await {
+        Ok(Ok(under_way)) => return Fact::complete(under_way),
+        Ok(Err(Error::Unsupported { .. })) => return Fact::missing(Missing::NotOffered),
+        Ok(Err(error)) => Failure::of("reassignments", &error),
+        Err(_) => silent("reassignments", &unconfirmed::no_controller_within(wait)),
     };
-
-    match listed {
-        Ok(under_way) => return Some(under_way),
-        Err(Error::Unsupported { .. }) => {}
-        Err(error) => gaps.add(&[Data::Reassignments], Failure::of("reassignments", &error)),
-    }
-    None
+    Fact::missing(gaps.unavailable(Data::Reassignments, failure))
 }
 
-async fn history(client: &Client, wanted: &Wanted, facts: &Facts) -> History {
-    match &facts.quorum {
+async fn history(client: &Client, wanted: &Wanted, facts: &Facts) -> Fact<History> {
+    match facts.quorum.as_ref() {
         Some(quorum) if wanted.data.contains(&Data::Quorum) => {
             kr_collect::history(client, quorum, &facts.topics).await
         }
-        _ => History::default(),
+        _ => Fact::unread(),
     }
 }
 
-async fn connectors(client: &Client, wanted: &Wanted, gaps: &mut Gaps) -> Arc<ConnectFacts> {
-    let Some(connect) = &wanted.connect else { return Arc::default() };
-    let facts = kr_collect::connectors(connect, client).await;
-    facts
-        .inspect_err(|error| gaps.add(&[Data::Connectors], Failure::of_service("connectors", error)))
-        .unwrap_or_default()
-        .into()
+async fn connectors(client: &Client, wanted: &Wanted, gaps: &mut Gaps) -> Fact<Arc<ConnectFacts>> {
+    let Some(connect) = &wanted.connect else { return Fact::unread() };
+    match kr_collect::connectors(connect, client).await {
+        Ok(facts) => Fact::complete(facts.into()),
+        Err(error) => {
+            Fact::missing(gaps.unavailable(Data::Connectors, Failure::of_service("connectors", &error)))
+        }
+    }
 }
 
-async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mut Gaps) -> NodeFacts {
+async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mut Gaps) -> Fact<NodeFacts> {
     let mut request = NodeRequest { reads_all_configs: wanted.all_configs, ..NodeRequest::of(facts) };
     request.disks_of.retain(|_| wanted.data.contains(&Data::LogDirs));
     request.configs_of.retain(|_| wanted.data.contains(&Data::BrokerConfigs));
@@ -318,7 +316,7 @@ async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mu
             Err(error) => gaps.add(&[Data::Reassignments], Failure::of("throttled reassignments", &error)),
         }
     }
-    nodes
+    wanted.fact(&[Data::LogDirs, Data::BrokerConfigs, Data::Certificates], nodes)
 }
 
 async fn topic_configs(
@@ -326,7 +324,7 @@ async fn topic_configs(
     wanted: &Wanted,
     facts: &Facts,
     gaps: &mut Gaps,
-) -> BTreeMap<String, Settings> {
+) -> Fact<BTreeMap<String, Settings>> {
     let is_needed = |topic: &&Topic| {
         wanted.topics.as_ref().is_none_or(|topics| topics.contains(&topic.name))
             || topic.partitions.iter().any(|partition| partition.isr.len() < partition.replicas.len())
@@ -338,7 +336,7 @@ async fn topic_configs(
     for (target, error) in errors {
         gaps.add(&[Data::TopicConfigs], Failure::of(target, &error));
     }
-    configs
+    wanted.fact(&[Data::TopicConfigs], configs)
 }
 
 async fn transactions(
@@ -346,9 +344,9 @@ async fn transactions(
     wanted: &Wanted,
     facts: &Facts,
     gaps: &mut Gaps,
-) -> Vec<BlockingTransaction> {
+) -> Fact<Vec<BlockingTransaction>> {
     if !wanted.data.contains(&Data::Transactions) {
-        return Vec::new();
+        return Fact::unread();
     }
     let mut partitions = led_by_answering(&facts.topics, |leader| facts.features.contains_key(&leader));
     partitions
@@ -357,7 +355,7 @@ async fn transactions(
     for (target, error) in &survey.unread {
         gaps.add(&[Data::Transactions], Failure::of(target, error));
     }
-    survey.found
+    wanted.fact(&[Data::Transactions], survey.found)
 }
 
 /// Returns the summaries of the groups, and the ids of those that could not be read.
@@ -366,9 +364,9 @@ async fn groups(
     wanted: &Wanted,
     facts: &Facts,
     gaps: &mut Gaps,
-) -> (Vec<Arc<GroupSummary>>, Vec<Arc<str>>) {
+) -> (Fact<Vec<Arc<GroupSummary>>>, Vec<Arc<str>>) {
     if !wanted.data.contains(&Data::GroupProgress) {
-        return Default::default();
+        return (Fact::unread(), Vec::new());
     }
     let (listed, failed) = client.list_groups_on(facts.features.keys().copied().collect()).await;
     gaps.note_hidden(client, Listing::Groups, Data::Groups).await;
@@ -385,7 +383,7 @@ async fn groups(
         gaps.add(&[Data::GroupProgress], Failure::of(format!("group {group}"), error));
     }
     let unread = survey.unread.into_iter().map(|(group, _)| group.into());
-    (summaries.into_iter().flatten().map(Arc::new).collect(), unread.collect())
+    (Fact::complete(summaries.into_iter().flatten().map(Arc::new).collect()), unread.collect())
 }
 
 /// Returns the failure for a node that did not answer in time.
@@ -397,12 +395,19 @@ fn silent(target: &str, message: &str) -> Failure {
 pub(crate) async fn eligible_replicas(
     client: &Client,
     topics: &[Topic],
-) -> BTreeMap<TopicPartition, Vec<NodeId>> {
+) -> Fact<BTreeMap<TopicPartition, Vec<NodeId>>> {
     let lacks_leader = |topic: &&Topic| topic.partitions.iter().any(|p| p.leader.is_none());
     let names: Vec<&str> = topics.iter().filter(lacks_leader).map(|t| t.name.as_str()).collect();
     if names.is_empty() {
-        return BTreeMap::new();
+        return Fact::complete(BTreeMap::new());
     }
-    let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
-    eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map()
+
+    let eligible = match client.eligible_replicas(&names).await {
+        Ok(Some(eligible)) => eligible,
+        Ok(None) => return Fact::missing(Missing::NotOffered),
+        Err(error) => return Fact::missing(Missing::Unavailable(with_causes(&error))),
+    };
+    Fact::complete(
+        eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect_map(),
+    )
 }

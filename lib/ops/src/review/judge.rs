@@ -129,7 +129,7 @@ impl<'a> Judge<'a> {
     pub fn check_end(mut self, state: &mut State, review: &mut Review) {
         // The changes are not responsible for what the reassignments of others lead to.
         let mut baseline = Cow::Borrowed(self.before);
-        if self.before.under_way.as_ref().is_some_and(|moves| !moves.is_empty()) {
+        if !self.before.under_way.is_empty() {
             predict::finish_moves(baseline.to_mut());
             self.rejecting.extend(rejecting(&baseline));
         }
@@ -165,7 +165,7 @@ impl<'a> Judge<'a> {
 /// Warns of each broker that does not answer and becomes a leader. Perhaps only this machine cannot reach it.
 fn unreachable_leaders(before: &Facts, after: &Facts) -> Vec<Warning> {
     let mut warnings = Vec::new();
-    for (&id, why) in &after.unreachable {
+    for (&id, why) in after.unreachable.iter() {
         let gained = after.partitions().filter(|(topic, partition)| {
             let old = predict::topic(before, &topic.name).and_then(|old| old.partition(partition.id));
             partition.leader == Some(id) && old.is_none_or(|old| old.leader != Some(id))

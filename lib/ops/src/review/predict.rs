@@ -31,7 +31,7 @@ pub fn partition<'a>(facts: &'a Facts, name: &TopicPartition) -> Option<&'a Part
 }
 
 pub fn reassignment<'a>(facts: &'a Facts, name: &TopicPartition) -> Option<&'a Reassignment> {
-    facts.under_way.as_ref()?.get(name)
+    facts.under_way.get(name)
 }
 
 pub fn is_live(facts: &Facts, id: NodeId) -> bool {
@@ -163,14 +163,13 @@ pub fn update(facts: &mut Facts, name: &TopicPartition, change: impl FnOnce(&mut
         partitions[index] = placement.partition;
     }
 
-    let under_way = facts.under_way.get_or_insert_default();
-    under_way.remove(name);
-    under_way.extend(placement.moving.map(|moving| (name.clone(), moving)));
+    facts.under_way.remove(name);
+    facts.under_way.extend(placement.moving.map(|moving| (name.clone(), moving)));
 }
 
 /// Lets all reassignments run as far as they can.
 pub fn finish_moves(facts: &mut Facts) {
-    let moving: Vec<_> = facts.under_way.iter().flatten().map(|(name, _)| name.clone()).collect();
+    let moving: Vec<_> = facts.under_way.keys().cloned().collect();
     for name in &moving {
         update(facts, name, |placement, _| placement.catch_up());
     }

@@ -14,7 +14,7 @@ use kr_client::connection::{CertificateView, distinguished_name, identity};
 use kr_client::{Client, Error};
 use kr_collect::config_values;
 use kr_health::nodes::Settings;
-use kr_health::{Data, Facts};
+use kr_health::{Fact, Facts};
 use kr_kafka::acl::VISIBILITY_PROBE;
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::listener::SecurityProtocol;
@@ -193,14 +193,14 @@ pub(super) async fn partitions(
         is_fenced: None,
     });
     state.facts = Facts {
-        unknown: [Data::Topics].into(),
-        brokers: brokers.collect(),
-        topics,
-        topic_configs,
+        // The client's metadata has no fenced brokers.
+        brokers: Fact::selection(brokers.collect()),
+        topics: Fact::selection(topics),
+        topic_configs: Fact::selection(topic_configs),
         profile,
         // Without the list, the new replicas of a moving partition count as failed ones.
-        under_way: Some(reassignments.under_way),
-        ..Facts::default()
+        under_way: Fact::complete(reassignments.under_way),
+        ..Facts::unread()
     };
     Ok(state)
 }
@@ -229,8 +229,9 @@ async fn read_unreachable(client: &Client, facts: &mut Facts) {
     let brokers: Vec<NodeId> = facts.in_service().map(|broker| broker.id).collect();
     let answers =
         optional(client, unconfirmed::versions(client, brokers, client.patience(BROKER_WAIT))).await;
-    facts.unreachable =
-        answers.into_iter().filter_map(|(id, answer)| Some((id, answer.err()?.why))).collect_map();
+    facts.unreachable = Fact::selection(
+        answers.into_iter().filter_map(|(id, answer)| Some((id, answer.err()?.why))).collect_map(),
+    );
 }
 
 /// Adds the fenced brokers if a new topic has more replicas than brokers run. The controller then uses them as well.

@@ -17,7 +17,7 @@ use crate::partition::observe::Replicas;
 use crate::topic::readers::Reader;
 
 /// State of a cluster, as far as the changes need it.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct State {
     /// Time of the reading.
     pub now: Timestamp,
@@ -47,6 +47,27 @@ pub struct State {
     pub hides_offsets: bool,
     /// ACLs and identities.
     pub access: AccessState,
+}
+
+impl Default for State {
+    fn default() -> Self {
+        Self {
+            now: Timestamp::default(),
+            facts: Facts::unread(),
+            defaults: Settings::new(),
+            cluster_min_isr: None,
+            logs: Replicas::default(),
+            cordoned: BTreeSet::new(),
+            own_moves: BTreeMap::new(),
+            elections_after_moves: Vec::new(),
+            expiring_records: BTreeMap::new(),
+            readers: Vec::new(),
+            hides_readers: false,
+            hides_topics: false,
+            hides_offsets: false,
+            access: AccessState::default(),
+        }
+    }
 }
 
 /// ACLs of a cluster, and what is known about its users.

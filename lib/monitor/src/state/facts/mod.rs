@@ -3,15 +3,15 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Address;
 use kr_client::admin::{self, ClusterNode, QuorumNode, QuorumStatus, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_health::nodes::{NodeFacts, Setting};
-use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of};
+use kr_health::nodes::{NodeFacts, Setting, Settings};
+use kr_health::{Cause, Fact, Facts, GroupSummary, Missing, Subject, causes_of};
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_maps::CollectMap;
@@ -60,6 +60,7 @@ impl ClusterState {
     pub fn facts(&self) -> Facts {
         let has_silent_broker = !self.unreachable().is_empty();
         let mut facts = self.facts_with(self.topic_facts(has_silent_broker), self.groups_with_problems());
+        self.mark_gaps(&mut facts);
         self.unrecorded.expectations.apply(&mut facts);
         facts
     }
@@ -89,48 +90,53 @@ impl ClusterState {
 
     /// Returns the facts about the nodes of the snapshot, together with these topics and groups.
     fn facts_with(&self, topics: Vec<Topic>, groups: Vec<Arc<GroupSummary>>) -> Facts {
-        let min_isr_config = |topic: &Topic| {
-            let config = &self.configs.get(topic.name.as_str())?.value;
-            let setting = Setting { value: config.min_isr.as_ref().ok()?.to_string(), is_own: false };
-            Some((topic.name.clone(), [(MIN_ISR.to_owned(), setting)].into()))
-        };
-
+        let connect = self.unrecorded.connect.clone().and_then(Result::ok);
         Facts {
-            unknown: self.unknown_data(&topics),
             no_answer: self.connection_error(),
             is_login_failed: self.unrecorded.advice.is_login,
-            brokers: self.brokers().iter().map(Broker::node).collect(),
-            unreachable: self.unreachable(),
-            nodes: self.node_facts(),
-            topic_configs: topics.iter().filter_map(min_isr_config).collect_map(),
-            topics,
+            brokers: polled(self.brokers().iter().map(Broker::node).collect(), self.cluster.is_some()),
+            unreachable: polled(self.unreachable(), !self.pulses.is_empty()),
+            nodes: polled(self.node_facts(), self.current_nodes().is_some()),
+            topic_configs: self.min_isr_configs(&topics),
+            topics: polled(topics, self.topics_as_of.is_some() && self.is_counted),
             profile: self.profile(),
-            quorum: self.known_quorum().map(Quorum::status),
-            silent_quorum: self.silent_quorum(),
+            quorum: Fact::new(self.known_quorum().map(Quorum::status), self.missing_quorum()),
             under_way: self.known_reassignments(),
-            eligible: self.current_eligible_replicas(),
-            groups,
+            eligible: Fact::selection(self.current_eligible_replicas()),
+            groups: Fact::selection(groups),
             unread_groups: self.diagnosis.undescribed.keys().cloned().collect(),
-            transactions: self.diagnosis.transactions.found.clone(),
-            connect: self.unrecorded.connect.clone().and_then(Result::ok).unwrap_or_default(),
-            history: history::of(self),
+            // The polls search the partitions in turns.
+            transactions: Fact::selection(self.diagnosis.transactions.found.clone()),
+            connect: connect.map_or_else(Fact::unread, Fact::complete),
+            history: Fact::new(history::of(self), self.missing_history()),
             now_ms: self.now.0,
-            ..Facts::default()
+            ..Facts::unread()
         }
     }
 
-    /// Returns the kinds of data that are incomplete: the list of topics, and the configs of these topics.
-    fn unknown_data(&self, topics: &[Topic]) -> BTreeSet<Data> {
-        let mut unknown = BTreeSet::new();
-        if self.topics_as_of.is_none() || !self.is_counted || self.diagnosis.hidden.topics.is_some() {
-            unknown.insert(Data::Topics);
+    /// Returns `min.insync.replicas` of these topics, as far as it has been polled.
+    fn min_isr_configs(&self, topics: &[Topic]) -> Fact<BTreeMap<String, Settings>> {
+        let mut known = BTreeMap::new();
+        let mut missing = Missing::NotRead;
+        for topic in topics {
+            match self.configs.get(topic.name.as_str()).map(|seen| &seen.value.min_isr) {
+                Some(Ok(min_isr)) => {
+                    let setting = Setting { value: min_isr.to_string(), is_own: false };
+                    known.insert(topic.name.clone(), [(MIN_ISR.to_owned(), setting)].into());
+                }
+                Some(Err(reason)) => missing = Missing::Unavailable(reason.to_string()),
+                None => {}
+            }
         }
+        Fact::new(known, Some(missing))
+    }
 
-        let mut configs = topics.iter().filter_map(|topic| self.configs.get(topic.name.as_str()));
-        if configs.any(|seen| seen.value.min_isr.is_err()) {
-            unknown.insert(Data::TopicConfigs);
+    /// Returns the reason why events before the first poll are unknown.
+    fn missing_history(&self) -> Option<Missing> {
+        if self.follows_log() {
+            return None;
         }
-        unknown
+        Some(if self.known_quorum().is_some() { kr_collect::unreadable_log() } else { Missing::NotRead })
     }
 
     /// Returns the error of a request that no broker answered, while the cluster is unreachable.
@@ -139,17 +145,19 @@ impl ClusterState {
         self.lost_since().is_some().then(|| failure.error.to_string())
     }
 
-    /// Returns the reassignments in progress, or `None` if they could not be listed.
-    fn known_reassignments(&self) -> Option<BTreeMap<TopicPartition, Reassignment>> {
-        if self.moving.as_ref()?.value.is_err() {
-            return None;
+    /// Returns the reassignments in progress.
+    fn known_reassignments(&self) -> Fact<BTreeMap<TopicPartition, Reassignment>> {
+        let Some(seen) = &self.moving else { return Fact::unread() };
+        if let Err(reason) = &seen.value {
+            return Fact::missing(reason.into());
         }
+
         let reassignments = self.reassignments().iter().map(|moving| {
             let replicas =
                 self.partition(&moving.topic_partition).map_or(&[][..], |partition| partition.replicas);
             (moving.topic_partition.clone(), moving.with_replicas(replicas))
         });
-        Some(reassignments.collect_map())
+        Fact::complete(reassignments.collect_map())
     }
 
     /// Returns the eligible leader replicas that are not outdated. They matter only if a partition is offline.
@@ -168,14 +176,18 @@ impl ClusterState {
         self.watched.nodes.as_ref().is_some_and(|seen| seen.value.0.misrouted.contains_key(&id))
     }
 
-    fn silent_quorum(&self) -> Option<String> {
+    fn missing_quorum(&self) -> Option<Missing> {
+        if self.is_quorum_lost()
+            && let Some(failure) = self.failures.get(&Purpose::Quorum)
+        {
+            return Some(Missing::NoAnswer(failure.error.to_string()));
+        }
+
         match self.quorum.as_ref().map(|seen| &seen.value) {
-            // `kr pulse` polls only once, so there is no earlier response that could be outdated.
-            Some(Err(UnknownReason::Failed(why) | UnknownReason::Unreachable(why))) => Some(why.to_string()),
-            _ => {
-                let failure = self.failures.get(&Purpose::Quorum)?;
-                self.is_quorum_lost().then(|| failure.error.to_string())
-            }
+            Some(Ok(_)) => None,
+            Some(Err(UnknownReason::Unreachable(why))) => Some(Missing::NoAnswer(why.to_string())),
+            Some(Err(reason)) => Some(reason.into()),
+            None => Some(Missing::NotRead),
         }
     }
 
@@ -208,6 +220,11 @@ impl ClusterState {
         });
         wanted.map(|summary| topic(summary.topic())).collect()
     }
+}
+
+/// Returns a fact that is complete once its poll has answered.
+fn polled<T>(known: T, has_answer: bool) -> Fact<T> {
+    if has_answer { Fact::complete(known) } else { Fact::selection(known) }
 }
 
 fn topic(columns: &TopicColumns) -> Topic {

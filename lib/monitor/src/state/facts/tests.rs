@@ -6,6 +6,7 @@ use kr_client::admin::TopicPartition;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 
 use crate::event::{Change, Event, EventTime};
+use crate::requests::{Failure, Purpose};
 use crate::snapshot::{
     Broker, Cluster, Observation, ObservedValue, OngoingReassignment, Partition, Quorum, QuorumReplica,
     Source, Time, TopicColumns, Topics, UnknownReason,
@@ -102,7 +103,7 @@ fn symptoms_of_a_fenced_broker_are_one_alarm() {
 fn only_an_existing_quorum_can_cause_an_alarm_by_silence() {
     let silent = "the controller quorum does not answer";
     let cases: [(UnknownReason, &[&str]); 3] = [
-        (UnknownReason::Failed("no answer".into()), &[silent]),
+        (UnknownReason::Failed("slow".into()), &[]),
         (UnknownReason::Unreachable("refused".into()), &[silent]),
         (UnknownReason::Unsupported("ZooKeeper".into()), &[]),
     ];
@@ -110,6 +111,30 @@ fn only_an_existing_quorum_can_cause_an_alarm_by_silence() {
         let mut cluster = ClusterState::default();
         cluster.observe(Observation::Quorum(ObservedValue::new(Err(gap), Time(1), Source::Quorum)));
         assert_eq!(texts(&cluster), expected);
+    }
+}
+
+#[test]
+fn quorum_changes_between_lost_and_slow() {
+    let mut cluster = ClusterState::default();
+    for start in [0, 10_000] {
+        cluster.tick(Time(start));
+        let error = "no answer".into();
+        cluster.fail(Failure {
+            at: cluster.now,
+            purpose: Purpose::Quorum,
+            node: None,
+            error,
+            is_total: false,
+        });
+        assert_eq!(texts(&cluster), ["the controller quorum does not answer"]);
+        assert_eq!(cluster.gaps(), [""; 0]);
+
+        let slow = Err(UnknownReason::Failed("slow".into()));
+        cluster.observe(Observation::Quorum(ObservedValue::new(slow, cluster.now, Source::Quorum)));
+        cluster.tick(Time(start + 5_000));
+        assert_eq!(texts(&cluster), [""; 0]);
+        assert_eq!(cluster.gaps(), ["the quorum is unknown: slow"]);
     }
 }
 

@@ -5,6 +5,7 @@ use kr_client::admin::{
     UpgradeType,
 };
 use kr_client::undo::QuotaBefore;
+use kr_health::Fact;
 use kr_health::nodes::Settings;
 use kr_health::partition::ReplicaRow;
 use kr_kafka::configs::MIN_ISR;
@@ -39,7 +40,8 @@ fn cluster(replicas: &[i32], isr: &[i32], min_isr: i32) -> State {
         rack: Some((id % 2).to_string()),
         is_fenced: None,
     };
-    state.facts.brokers =
+    state.facts.under_way = Fact::complete(Default::default());
+    *state.facts.brokers =
         (1..=4).filter(|id| isr.contains(id) || !replicas.contains(id)).map(broker).collect();
     let topic = new_topic("t", &[replicas], &[(MIN_ISR, &min_isr.to_string())]);
     predict::create_topic(&mut state.facts, &topic, &Settings::new());
