@@ -196,6 +196,24 @@ fn lag_can_be_shown_as_time() {
 }
 
 #[test]
+fn peek_shows_how_to_see_more_and_what_a_skip_includes() {
+    let cluster = cluster();
+    let notes = |after| kr_on(&cluster, &["group", "peek", "billing", "-A", after]).stderr;
+
+    let partial = notes("1");
+    assert!(partial.contains("to see later records, use -A 500"), "{partial}");
+    assert!(partial.contains("also skips all records between the commit and that one"), "{partial}");
+    assert!(
+        partial.contains("`kr group reset billing --topic orders:0 --to offset:2 --dry-run"),
+        "{partial}"
+    );
+    assert!(!notes("2").contains("later records"), "the whole log is shown");
+
+    cluster.state().groups.get_mut("billing").unwrap().committed.insert(("orders".to_owned(), 0), 3);
+    assert_eq!(notes("1"), "", "nothing is left to skip");
+}
+
+#[test]
 fn peek_shows_records_around_the_position_without_joining() {
     let cluster = cluster();
     let ran = kr_on(&cluster, &["group", "peek", "billing", "-B", "5", "-A", "1", "-o", "json"]);

@@ -129,7 +129,7 @@ class Drills:
         skip = self.advice(self.follow("group peek"), "group reset")
         at.ended.set()
         at.kr("group", "member", "remove", "billing", "--all", "--yes")
-        run([KR, *shlex.split(skip), "--yes"], env=at.cluster.env)
+        run([KR, *shlex.split(skip.replace("--dry-run", "--yes"))], env=at.cluster.env)
         self.assertEqual([2], [row["offset"] for row in at.items("group", "peek", "billing", "--topic", "jobs:1") if row["next"]])
         at.kr("group", "delete", "billing", "--yes")
         self.end()

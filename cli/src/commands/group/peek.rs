@@ -12,7 +12,7 @@ use kr_records::json as record_json;
 use kr_records::output::Undecoded;
 use kr_records::schemas::{Decoded, Fields, RecordDecoder};
 use kr_text::local_time::show_time;
-use kr_text::shell::operand;
+use kr_text::shell::{operand, option};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 use serde_json::Value;
@@ -24,7 +24,11 @@ use crate::output::Format;
 const EXAMPLES: &str = "\
 Examples:
   kr group peek billing
+  kr group peek billing -t orders:3 -A 500
   kr group peek billing -t orders:3 -B 0 -A 1 --decode -o json";
+
+/// Default of `max.poll.records`. Many consumers commit only after this number of records.
+const RECORDS_PER_POLL: u32 = 500;
 
 /// Arguments of `kr group peek`.
 #[derive(Debug, Args)]
@@ -126,8 +130,8 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         .hint("list its offsets with `kr group describe`"));
     }
 
-    let ranges = ranges_around(&client, args, &committed, &mut report.failures, context).await;
-    let records = read(&client, ranges, &mut report.failures).await?;
+    let window = window_around(&client, args, &committed, &mut report.failures, context).await;
+    let records = read(&client, window.ranges, &mut report.failures).await?;
     let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
     if undecoded.count > 0 && decoder.outage().is_none() {
         context.warn(&format!("warning: {undecoded}"));
@@ -138,13 +142,31 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     }
 
     let exit = context.show(&report)?;
-    if report.items.iter().any(|row| row.next) {
-        let explain = format!("kr group explain {}", operand(&args.group));
+    if window.has_more {
+        let after = args.after.saturating_mul(10).max(RECORDS_PER_POLL);
         context.note(&format!(
-            "to see whether the group fails on a record, and how to skip it, run `{explain}`"
+            "a consumer can fail well past its last commit; to see later records, use -A {after}"
         ));
     }
+    if let Some(next) = report.items.iter().find(|row| row.next) {
+        note_how_to_skip(&args.group, next, context);
+    }
     Ok(exit)
+}
+
+/// Explains how to skip a record. Only the application knows if one is bad, so the example is a dry run.
+fn note_how_to_skip(group: &str, example: &NextRecordRow, context: &mut Context) {
+    let NextRecordRow { topic, partition, offset, .. } = example;
+    let selection = format!("{} {}", operand(group), option("--topic", &format!("{topic}:{partition}")));
+    let following = offset.saturating_add(1);
+
+    context.note("to skip a record that the application reports as bad, stop the consumers and reset to its offset plus 1");
+    context.note(
+        "  this also skips all records between the commit and that one, even if they were never processed",
+    );
+    context.note(&format!(
+        "  example for offset {offset}: `kr group reset {selection} --to offset:{following} --dry-run`"
+    ));
 }
 
 /// Returns the committed offsets of the selected partitions.
@@ -171,21 +193,29 @@ async fn committed(
     Ok(committed)
 }
 
+/// Offsets to show.
+#[derive(Default)]
+struct PeekWindow {
+    ranges: Vec<OffsetRange>,
+    /// True if a log continues after its range.
+    has_more: bool,
+}
+
 /// Returns the offsets to read before and after each committed offset, within the bounds of its log. Warns of a committed
 /// offset outside of them.
-async fn ranges_around(
+async fn window_around(
     client: &Client,
     args: &PeekArgs,
     committed: &BTreeMap<TopicPartition, i64>,
     failures: &mut Vec<Failure>,
     context: &mut Context,
-) -> Vec<OffsetRange> {
+) -> PeekWindow {
     let partitions: ConsumedPartitions =
         committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect_map();
     // Only the start and end offsets of the logs are needed from this.
     let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
 
-    let mut ranges = Vec::new();
+    let mut window = PeekWindow::default();
     for (topic_partition, position) in found.into_values().flatten() {
         let offset = committed.get(&topic_partition).copied().unwrap_or_default();
         let (Some(start), Some(end)) = (position.log.start, position.log.end) else {
@@ -203,11 +233,16 @@ async fn ranges_around(
 
         let from = offset.saturating_sub(args.before.into()).max(start.0);
         let until = offset.saturating_add(args.after.into()).min(end.0);
+        window.has_more |= until.max(start.0) < end.0;
         if from < until {
-            ranges.push(OffsetRange { topic_partition, from: Offset(from), until: Some(Offset(until)) });
+            window.ranges.push(OffsetRange {
+                topic_partition,
+                from: Offset(from),
+                until: Some(Offset(until)),
+            });
         }
     }
-    ranges
+    window
 }
 
 /// Returns the records in these ranges, ordered by partition and offset.
