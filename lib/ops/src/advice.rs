@@ -9,6 +9,7 @@ use kr_client::cluster_view::{Partition, Topic};
 use kr_health::{BrokerState, Cause, Facts, Proposal, Remedy};
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::MetadataStore;
+use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_wire::ids::NodeId;
 
 use crate::change::{Change, Intent};
@@ -38,13 +39,28 @@ fn reviewed_step(facts: &Facts, Proposal { purpose, remedy, .. }: &Proposal) -> 
         return None;
     }
 
-    let state = State { facts: sample(facts, remedy), ..State::default() };
+    let mut state = State { facts: sample(facts, remedy), ..State::default() };
+    // A cancelled move leaves its throttle behind. The advice includes its removal, so the review does not count it.
+    let leaves_throttle = *remedy == Remedy::CancelStalledMoves && remove_throttles(&mut state.facts);
+    let cleanup = if leaves_throttle { ", then `kr throttle clear --stale`" } else { "" };
+
     let Plan { changes, caveat } = plan(&state.facts, remedy)?;
     let reviewed = Reviewed::of(&state, Intent { changes, ..Intent::default() });
 
     let review = reviewed.review();
     let is_advisable = review.is_harmless() && !review.predicted.is_empty();
-    is_advisable.then(|| format!("{purpose}{caveat}: `{}`", remedy.command()))
+    is_advisable.then(|| format!("{purpose}{caveat}: `{}`{cleanup}", remedy.command()))
+}
+
+/// Removes the replication throttles from the configs. Returns true if there were any.
+fn remove_throttles(facts: &mut Facts) -> bool {
+    let mut is_throttled = facts.nodes.throttled.values().any(|replicas| !replicas.is_empty());
+    for settings in facts.topic_configs.values_mut().chain(facts.nodes.configs.values_mut()) {
+        for key in REPLICAS.into_iter().chain(RATES) {
+            is_throttled |= settings.remove(key).is_some_and(|setting| setting.is_own);
+        }
+    }
+    is_throttled
 }
 
 /// Returns false if the cluster would not take the requests of a remedy.
@@ -144,7 +160,7 @@ fn sample(facts: &Facts, remedy: &Remedy) -> Facts {
 mod tests {
     use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
     use kr_health::Fact;
-    use kr_health::nodes::Setting;
+    use kr_health::nodes::{Process, Setting};
     use kr_kafka::profile::ClusterProfile;
     use kr_wire::ids::PartitionId;
 
@@ -244,6 +260,40 @@ mod tests {
             };
             facts.under_way = Fact::complete([(TopicPartition::new("t", PartitionId(0)), moving)].into());
             assert_eq!(advice(&facts).contains("cancel --stalled"), is_advised, "{min_isr}");
+        }
+    }
+
+    /// Lets a reassignment add the last replica of partition 0.
+    fn with_move(mut facts: Facts) -> Facts {
+        let replicas = facts.topics[0].partitions[0].replicas.clone();
+        let moving = Reassignment { adding: vec![*replicas.last().unwrap()], replicas, removing: Vec::new() };
+        facts.under_way = Fact::complete([(TopicPartition::new("t", PartitionId(0)), moving)].into());
+        facts
+    }
+
+    #[test]
+    fn stalled_move_is_cancelled_together_with_its_throttle() {
+        let mut facts = with_move(cluster(&[3], 1, &[&[1, 2, 3]]));
+        assert!(advice(&facts).ends_with("`kr reassign cancel --stalled`"));
+
+        let own = |value: &str| Setting { value: value.to_owned(), is_own: true };
+        facts.topic_configs.get_mut("t").unwrap().insert(REPLICAS[1].to_owned(), own("0:3"));
+        facts.nodes.configs.insert(NodeId(1), [(RATES[0].to_owned(), own("1024"))].into());
+        assert!(advice(&facts).ends_with("`kr reassign cancel --stalled`, then `kr throttle clear --stale`"));
+    }
+
+    #[test]
+    fn stalled_move_is_cancelled_unless_its_own_partition_is_offline() {
+        assert!(advice(&with_move(cluster(&[3], 1, &[&[1, 2, 3], &[3]]))).contains("cancel --stalled"));
+        assert!(!advice(&with_move(cluster(&[2, 3], 1, &[&[2, 3]]))).contains("cancel --stalled"));
+    }
+
+    #[test]
+    fn move_onto_a_frozen_or_cut_off_broker_is_cancelled() {
+        for process in [Process::Frozen, Process::Running] {
+            let mut facts = with_move(cluster(&[3], 1, &[&[1, 2, 3]]));
+            facts.nodes.processes.insert(NodeId(3), process);
+            assert!(advice(&facts).contains("cancel --stalled"));
         }
     }
 

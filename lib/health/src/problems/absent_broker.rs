@@ -2,6 +2,7 @@
 
 use kr_kafka::finding::Severity;
 use kr_kafka::profile::MetadataStore;
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_text::duration::show_duration;
 use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
@@ -77,8 +78,33 @@ pub(crate) fn find(facts: &Facts, id: NodeId, state: BrokerState) -> Cause {
         _ => format!("{address} {}", process.observation()),
     });
     let next = process.and_then(|process| process.next(&name)).unwrap_or_else(|| finding.next());
-    let cause = cause.because(probe_evidence).then(format!("{next}, then `kr wait --for isr-full`"));
+    let cause = cause
+        .because(probe_evidence)
+        .because(failed_rack(facts, id))
+        .because(lost_coordinator(facts, id))
+        .then(format!("{next}, then `kr wait --for isr-full`"));
     if may_be_slow { cause.then(ALLOW_MORE_TIME) } else { cause }
+}
+
+/// Names the rack of a broker if it has several brokers, and all of them have failed.
+fn failed_rack(facts: &Facts, id: NodeId) -> Option<String> {
+    let rack = facts.brokers.iter().find(|broker| broker.id == id)?.rack.as_ref()?;
+    let in_rack: Vec<_> = facts.brokers.iter().filter(|broker| broker.rack.as_ref() == Some(rack)).collect();
+
+    let has_failed = in_rack.len() > 1 && in_rack.iter().all(|broker| broker.is_fenced == Some(true));
+    has_failed.then(|| format!("all {} brokers of rack {rack} are out of service", in_rack.len()))
+}
+
+/// Reports the groups that have lost their coordinator with a broker. No broker lists them, so they cannot be counted.
+fn lost_coordinator(facts: &Facts, id: NodeId) -> Option<String> {
+    let partitions = &facts.topics.iter().find(|topic| topic.name == CONSUMER_OFFSETS)?.partitions;
+    let hosted = partitions.iter().filter(|partition| partition.replicas.contains(&id));
+    let offline = hosted.filter(|partition| partition.leader.is_none()).count();
+
+    let total = partitions.len();
+    (offline > 0).then(|| {
+        format!("groups in {offline} of {total} partitions of {CONSUMER_OFFSETS} cannot join or commit")
+    })
 }
 
 /// Names the failure of a broker from its `state` in the cluster and the connection attempt to its `process`.
@@ -176,21 +202,30 @@ pub(crate) fn excuse_restart(facts: &Facts, cause: &mut Cause) {
 /// copied, and a move onto the broker never ends.
 pub(crate) fn advise(facts: &Facts, cause: &mut Cause) {
     let Some(&id) = cause.scope.nodes.first() else { return };
-    if cause.kind != CauseKind::BrokerDown || cause.scope.partitions.is_empty() {
+    let is_down = cause.kind == CauseKind::BrokerDown;
+    let is_absent = is_down || matches!(cause.kind, CauseKind::BrokerFrozen | CauseKind::BrokerCutOff);
+    if !is_absent || cause.scope.partitions.is_empty() {
         return;
     }
 
-    let mut hosted = facts.partitions().filter(|(_, partition)| partition.replicas.contains(&id));
-    if let Some((topic, offline)) = hosted.find(|(_, partition)| partition.leader.is_none()) {
-        let name = operand(&format!("{}-{}", topic.name, offline.id));
+    let offline = || facts.partitions().filter(|(_, partition)| partition.leader.is_none());
+    let own_offline = offline().find(|(_, partition)| partition.replicas.contains(&id));
+    if is_down && let Some((topic, partition)) = own_offline {
+        let name = operand(&format!("{}-{}", topic.name, partition.id));
         cause.next.push(format!("if it will not return, see what is left: `kr partition explain {name}`"));
-    } else if cause.effects.stalled_reassignments > 0 {
+    }
+
+    if cause.effects.stalled_reassignments > 0 {
+        // Cancelling deletes the new replicas, which may be all that is left of an offline partition.
+        if offline().any(|(topic, partition)| facts.reassignment(topic, partition).is_some()) {
+            return;
+        }
         cause.proposal = Some(Proposal {
             purpose: "if it will not return, cancel the moves that wait for it",
             remedy: Remedy::CancelStalledMoves,
             otherwise: Some("see the moves that wait for it: `kr reassign status`"),
         });
-    } else {
+    } else if is_down && own_offline.is_none() {
         cause.proposal = Some(Proposal {
             purpose: "if it will not return, replace its replicas",
             remedy: Remedy::Drain(id),
@@ -218,6 +253,31 @@ mod tests {
             let mut facts = healthy();
             fence(&mut facts, 3, process);
             assert_eq!(summaries(&facts), [format!("broker 3 is {state}: 4 partitions under-replicated")]);
+        }
+    }
+
+    #[test]
+    fn rack_is_named_only_if_all_of_its_several_brokers_have_failed() {
+        let mut facts = healthy();
+        fence(&mut facts, 3, Process::Down);
+        assert_eq!(failed_rack(&facts, NodeId(3)), None, "its only broker");
+
+        facts.brokers[1].rack = Some("r3".to_owned());
+        assert_eq!(failed_rack(&facts, NodeId(3)), None, "broker 2 works");
+
+        fence(&mut facts, 2, Process::Down);
+        assert_eq!(failed_rack(&facts, NodeId(3)).unwrap(), "all 2 brokers of rack r3 are out of service");
+    }
+
+    #[test]
+    fn groups_are_reported_as_blocked_only_if_their_offsets_are_offline() {
+        for (replicas, is_reported) in [(&[3][..], true), (&[3, 1, 2], false)] {
+            let mut facts = healthy();
+            facts.topics[0].partitions[0] = partition(0, replicas);
+            fence(&mut facts, 3, Process::Down);
+
+            let evidence = crate::diagnose(&facts)[0].evidence.concat();
+            assert_eq!(evidence.contains("cannot join or commit"), is_reported, "{evidence}");
         }
     }
 

@@ -47,7 +47,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::StalledReassignment,
         severity: Severity::Error,
         title: "reassignment waits for a broker that is down or fenced",
-        fix: "bring the broker back, or cancel the reassignment with `kr reassign cancel`",
+        fix: "bring the broker back, or cancel the reassignment with `kr reassign cancel --stalled`",
         rule: Rule {
             needs: &[Data::Reassignments],
             judge: |facts| {
