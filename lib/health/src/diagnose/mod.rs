@@ -39,7 +39,11 @@ pub fn diagnose(facts: &Facts) -> Vec<Cause> {
 
 fn run_rules(facts: &Facts) -> Vec<Cause> {
     if let Some(cause) = no_answer::find(facts) {
-        return vec![cause];
+        // The alarms of groups last until the groups are seen to recover.
+        let mut causes = vec![cause];
+        groups::add(facts, &mut causes);
+        causes.retain(Cause::is_alarm);
+        return causes;
     }
 
     let mut causes = Vec::new();

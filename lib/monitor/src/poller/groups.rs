@@ -34,6 +34,9 @@ const RECORDS: RecordLookup = RecordLookup { rounds: 3, bytes: 512 * 1024 };
 /// Maximum time for these reads. The lag in records must not wait for a slow disk.
 const RECORDS_WAIT: Duration = Duration::from_millis(1_500);
 
+/// Time between two attempts to describe a group that no broker lists.
+const UNLISTED_INTERVAL_MS: i64 = 30_000;
+
 /// Histories by group id.
 type Histories = BTreeMap<Arc<str>, GroupHistory>;
 
@@ -42,6 +45,8 @@ type Histories = BTreeMap<Arc<str>, GroupHistory>;
 pub(super) struct GroupWatch {
     /// Groups in the order of their ids.
     listed: Vec<Group>,
+    /// Those of them that no broker lists any more, each with the time of the last attempt to describe it since then.
+    unlisted: BTreeMap<Arc<str>, Option<Time>>,
     /// Reason why topics, and with them committed offsets, may be hidden from the user.
     hidden: Option<Arc<str>>,
     watched: BTreeMap<Arc<str>, WatchedGroup>,
@@ -61,25 +66,51 @@ impl GroupWatch {
         Self { expectations, ..Self::default() }
     }
 
-    /// Takes note of the list of groups and of hidden topics. Groups whose coordinator is `silent` stay in the list,
-    /// with an unknown state.
+    /// Takes note of the list of groups and of hidden topics.
     pub(super) fn observe(&mut self, seen: &mut Observation, silent: &BTreeSet<NodeId>) {
         match seen {
             Observation::Groups(ObservedValue { value: (groups, gaps), .. }) => {
-                let listed: BTreeSet<Arc<str>> = groups.iter().map(|group| group.id.clone()).collect();
-                let is_missed = |group: &Group| {
-                    !gaps.is_empty() && silent.contains(&group.coordinator) && !listed.contains(&group.id)
-                };
-                groups.extend(
-                    self.listed.drain(..).filter(is_missed).map(|group| Group { state: None, ..group }),
-                );
-                groups.sort_by(|one, other| one.id.cmp(&other.id));
-                self.watched.retain(|id, _| find(groups, id).is_some());
-                self.listed.clone_from(groups);
+                self.complete_list(groups, !gaps.is_empty(), silent);
             }
             Observation::Hidden(seen) => self.hidden.clone_from(&seen.value.topics),
             _ => {}
         }
+    }
+
+    /// Adds the groups that are missing from a new list but may still exist, with an unknown state. Forgets the others.
+    fn complete_list(&mut self, groups: &mut Vec<Group>, has_gaps: bool, silent: &BTreeSet<NodeId>) {
+        let ids: BTreeSet<Arc<str>> = groups.iter().map(|group| group.id.clone()).collect();
+        let attempts = std::mem::take(&mut self.unlisted);
+
+        for group in self.listed.drain(..).filter(|group| !ids.contains(&group.id)) {
+            let is_silent = silent.contains(&group.coordinator);
+            let is_kept = match self.watched.get(&group.id) {
+                // Even a list without gaps lacks a group whose coordinator is fenced or has just changed.
+                Some(watched) => has_gaps || is_silent || watched.history.must_be_kept(),
+                None => has_gaps && is_silent,
+            };
+            if is_kept {
+                self.unlisted.insert(Arc::clone(&group.id), attempts.get(&group.id).copied().flatten());
+                groups.push(Group { state: None, ..group });
+            }
+        }
+
+        groups.sort_by(|one, other| one.id.cmp(&other.id));
+        self.watched.retain(|id, _| find(groups, id).is_some());
+        self.listed.clone_from(groups);
+    }
+
+    /// Returns the unlisted groups that are due. They get their own turn, because the search for a coordinator can last
+    /// until the timeout.
+    fn unlisted_turn(&mut self, now: Time) -> Vec<Arc<str>> {
+        let mut turn = Vec::new();
+        for (id, asked) in &mut self.unlisted {
+            if asked.is_none_or(|asked| (now.0 - asked.0).abs() >= UNLISTED_INTERVAL_MS) {
+                *asked = Some(now);
+                turn.push(Arc::clone(id));
+            }
+        }
+        turn
     }
 
     /// Returns true if any group is listed.
@@ -89,7 +120,13 @@ impl GroupWatch {
 
     /// Returns the groups to measure next besides the `displayed` ones.
     pub(super) fn next_turn(&mut self, displayed: &[Arc<str>], now: Time) -> Vec<Arc<str>> {
-        let others = self.listed.iter().filter(|group| !displayed.contains(&group.id)).map(|group| {
+        let unlisted = self.unlisted_turn(now);
+        if !unlisted.is_empty() {
+            return unlisted;
+        }
+
+        let takes_turns = |id| !displayed.contains(id) && !self.unlisted.contains_key(id);
+        let others = self.listed.iter().filter(|group| takes_turns(&group.id)).map(|group| {
             let watched = self.watched.get(&group.id);
             let is_listed_as_rebalancing = group.state.as_deref().is_some_and(is_rebalancing);
             Waiting {
@@ -142,6 +179,8 @@ impl GroupWatch {
             if let Some(broker) = coordinator.filter(|broker| request.silent.contains(broker)) {
                 let reason = format!("its coordinator, broker {broker}, does not answer");
                 request.skipped.push((id.clone(), UnknownReason::Unreachable(reason.into())));
+            } else if is_displayed && self.unlisted.contains_key(id) {
+                request.skipped.push((id.clone(), UnknownReason::Unreachable("no broker lists it".into())));
             } else {
                 request.histories.insert(id.clone(), history);
             }
@@ -160,6 +199,13 @@ impl GroupWatch {
             };
             self.watched.insert(Arc::clone(&summary.id), WatchedGroup { history, asked: poll.at, urgency });
         }
+
+        self.listed.retain(|group| !poll.deleted.contains(&group.id));
+        for id in &poll.deleted {
+            self.unlisted.remove(id);
+            self.watched.remove(id);
+        }
+
         let GroupPoll { at, reports, summaries, undescribed, .. } = poll;
         let seen = [
             (!reports.is_empty())
@@ -211,13 +257,15 @@ pub(super) struct GroupRequest {
 }
 
 /// Result of a poll of groups.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct GroupPoll {
     histories: Histories,
     at: Time,
     reports: Vec<(GroupDetail, Option<GroupReport>)>,
     summaries: Vec<Arc<GroupSummary>>,
     undescribed: Vec<(Arc<str>, UnknownReason)>,
+    /// Groups that do not exist according to their coordinator.
+    deleted: BTreeSet<Arc<str>>,
 }
 
 impl GroupRequest {
@@ -230,7 +278,11 @@ impl GroupRequest {
 
         let mut reports = Vec::new();
         let mut observations = Vec::new();
+        let mut deleted = BTreeSet::new();
         for (id, found) in groups {
+            if found.as_ref().is_err_and(|error| error.unknown_resource().is_some()) {
+                deleted.insert(id.as_str().into());
+            }
             match found {
                 Ok((group, Ok(positions))) => {
                     let history = histories.entry(id.into()).or_default();
@@ -262,7 +314,7 @@ impl GroupRequest {
         }
         reports
             .extend(evidence_by_group.into_iter().filter(|evidence| details.include(evidence)).map(report));
-        Ok(GroupPoll { histories, at: now, reports, summaries, undescribed })
+        Ok(GroupPoll { histories, at: now, reports, summaries, undescribed, deleted })
     }
 }
 
@@ -298,7 +350,7 @@ pub fn report(case: GroupEvidence) -> (GroupDetail, Option<GroupReport>) {
     };
 
     let finding = |found: GroupFinding| ReportedFinding {
-        is_problem: found.is_problem,
+        is_problem: found.is_alarm,
         what: found.what,
         evidence: found.evidence,
         advice: found.advice,
@@ -362,6 +414,26 @@ mod tests {
         };
         assert_eq!(listed(vec![UnknownReason::NotAsked]), [(Arc::from("billing"), None)]);
         assert!(listed(Vec::new()).is_empty());
+    }
+
+    #[test]
+    fn unlisted_group_has_its_own_turn_until_its_deletion_is_confirmed() {
+        let mut watch = watch(&[("audit".to_owned(), "Stable"), ("billing".to_owned(), "Stable")]);
+        let audit = watch.listed[0].clone();
+        let billing = [Arc::<str>::from("billing")];
+        watch.next_turn(&[], Time(0));
+
+        watch.complete_list(&mut vec![audit.clone()], true, &BTreeSet::new());
+        assert_eq!(watch.next_turn(&[], Time(10_000)), billing);
+        assert!(watch.request(&billing, BTreeSet::new(), true).histories.is_empty());
+
+        watch.complete_list(&mut vec![audit.clone()], false, &[NodeId(1)].into());
+        assert_eq!(watch.next_turn(&[], Time(20_000)), [Arc::from("audit")]);
+        assert_eq!(watch.next_turn(&billing, Time(40_000)), billing);
+
+        watch.learn(GroupPoll { deleted: billing.into(), ..GroupPoll::default() });
+        watch.complete_list(&mut vec![audit], true, &BTreeSet::new());
+        assert_eq!((watch.listed.len(), watch.unlisted.len(), watch.watched.len()), (1, 0, 1));
     }
 
     #[test]

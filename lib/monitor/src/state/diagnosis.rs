@@ -48,7 +48,7 @@ pub(super) struct GroupOverview {
     pub(super) unmeasured: usize,
     /// Result of [`super::ClusterState::is_group_calm`] for each group.
     pub(super) calm: Vec<bool>,
-    /// Summaries that have a problem, including outdated ones.
+    /// Summaries that have an alarm, followed by the current ones that have a note.
     pub(super) problems: Vec<Arc<GroupSummary>>,
 }
 

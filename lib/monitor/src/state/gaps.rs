@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_health::GroupVerdict::{CaughtUp, Empty, Measuring, Working};
+use kr_health::GroupVerdict::{CaughtUp, Dead, Empty, Measuring, Working};
 use kr_health::{Data, Excused, Facts, Missing};
 
 use super::ClusterState;
@@ -151,8 +151,10 @@ impl ClusterState {
     pub(super) fn group_overview(&self) -> &GroupOverview {
         self.derived.groups.get_or_init(|| {
             let problems = self.watched.groups.values().filter(|summary| summary.problem.is_some());
-            let mut overview =
-                GroupOverview { problems: problems.cloned().collect(), ..GroupOverview::default() };
+            let (mut problems, notes): (Vec<_>, Vec<_>) =
+                problems.cloned().partition(|summary| summary.has_alarm());
+            problems.extend(notes.into_iter().filter(|summary| self.is_current(summary)));
+            let mut overview = GroupOverview { problems, ..GroupOverview::default() };
 
             for group in self.groups.iter().flat_map(|seen| &seen.value.0) {
                 let summary = self.group_summary(&group.id);
@@ -161,13 +163,14 @@ impl ClusterState {
                     summary.is_some() || track.is_some_and(|track| track.latest.value.offsets.is_ok());
                 overview.unmeasured += usize::from(!is_measured);
 
-                let is_working = summary.is_some_and(|summary| {
+                let is_harmless = summary.is_some_and(|summary| {
                     summary.stuck.is_none()
-                        && matches!(summary.verdict, Working | CaughtUp | Empty | Measuring)
+                        && !summary.has_alarm()
+                        && matches!(summary.verdict, Working | CaughtUp | Dead | Empty | Measuring)
                 });
                 let is_settled = matches!(group.state.as_deref(), Some("Stable" | "Empty"));
                 // Details can show a trend or a newer state.
-                overview.calm.push(is_working && track.is_none() && is_settled);
+                overview.calm.push(is_harmless && track.is_none() && is_settled);
             }
             overview
         })
@@ -176,8 +179,7 @@ impl ClusterState {
     /// Says how many groups are not measured, if there are any.
     pub fn group_gap(&self) -> Option<String> {
         let groups = counted(Some(self.unmeasured_groups()).filter(|count| *count > 0)? as i64, "group");
-        let why =
-            self.diagnosis.undescribed.values().next().map_or(" yet".to_owned(), |why| format!(": {why}"));
+        let why = self.unread_groups().next().map_or(" yet".to_owned(), |(_, why)| format!(": {why}"));
         Some(format!("{groups} not measured{why}"))
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use kr_client::admin::TotalLag;
 use kr_health::{CauseKind, GroupProblem, GroupSummary, GroupVerdict, Limit, Since, StuckRebalance};
+use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use serde::{Deserialize, Serialize};
 
 use super::age::DETAILS_CURRENT;
@@ -110,7 +111,7 @@ impl ClusterState {
         self.watched.groups.get(id).filter(|summary| self.is_current(summary))
     }
 
-    fn is_current(&self, summary: &GroupSummary) -> bool {
+    pub(super) fn is_current(&self, summary: &GroupSummary) -> bool {
         self.outdated(Time(summary.at_ms), SUMMARY_CURRENT).is_none()
             && !self.diagnosis.undescribed.contains_key(&summary.id)
     }
@@ -124,14 +125,34 @@ impl ClusterState {
         reported.or_else(|| self.diagnosis.rebalances.found.iter().find(|stuck| stuck.group == id))
     }
 
-    /// Returns the summaries of the groups that have a problem.
+    /// Returns the summaries of the groups that have a problem, alarms first. Only a newer summary or the deletion of the
+    /// group ends an alarm.
     pub fn groups_with_problems(&self) -> Vec<Arc<GroupSummary>> {
         if self.watched.groups.is_empty() {
             let searched = self.diagnosis.rebalances.found.iter().map(|stuck| stuck.group.as_str());
             let ids: BTreeSet<&str> = self.group_details.keys().map(|id| &**id).chain(searched).collect();
-            return ids.into_iter().filter_map(|id| self.recorded_problem(id)).map(Arc::new).collect();
+            let existing = ids.into_iter().filter(|id| self.may_exist(id));
+            return existing.filter_map(|id| self.recorded_problem(id)).map(Arc::new).collect();
         }
-        self.group_overview().problems.iter().filter(|summary| self.is_current(summary)).cloned().collect()
+        self.group_overview().problems.clone()
+    }
+
+    /// Returns the groups that exist but could not be described, with the reasons.
+    pub(super) fn unread_groups(&self) -> impl Iterator<Item = (&Arc<str>, &UnknownReason)> {
+        self.diagnosis.undescribed.iter().filter(|(id, _)| self.may_exist(id))
+    }
+
+    /// Returns false if a group was deleted. Its details outlive it.
+    fn may_exist(&self, id: &str) -> bool {
+        self.groups.is_none() || self.diagnosis.hidden.groups.is_some() || self.listed_group(id).is_some()
+    }
+
+    /// Returns true if all coordinators have listed their groups. Missing rights can still hide some.
+    pub fn is_group_list_complete(&self) -> bool {
+        let have_all_answered = self.groups.as_ref().is_some_and(|seen| seen.value.1.is_empty());
+        let lacks_coordinator =
+            self.topic_summary(CONSUMER_OFFSETS).is_some_and(|topic| topic.counts.offline > 0);
+        have_all_answered && !lacks_coordinator
     }
 
     /// Returns the alarm of a group in a recording of an earlier release, which has no summaries.
@@ -235,5 +256,111 @@ impl ClusterState {
                 track.analysis = analysis;
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::NodeId;
+
+    use super::*;
+    use crate::requests::{Failure, Purpose};
+    use crate::snapshot::{Observation, Source};
+
+    fn observed<T>(value: T) -> ObservedValue<T> {
+        ObservedValue::new(value, Time(0), Source::Groups)
+    }
+
+    /// Returns a cluster with the late group `late`, and some stopped groups that have a note.
+    fn cluster_with_notes(count: usize) -> ClusterState {
+        let note = GroupProblem::new(CauseKind::StoppedGroup, false, Vec::new());
+        let alarm = GroupProblem::new(CauseKind::LateGroup, true, Vec::new());
+        let mut summaries: Vec<_> =
+            (0..count).map(|number| summary(&format!("job-{number}"), &note)).collect();
+        summaries.push(summary("late", &alarm));
+        let listed = summaries.iter().map(|summary| Group {
+            id: Arc::clone(&summary.id),
+            group_type: None,
+            state: Some("Empty".into()),
+            coordinator: NodeId(1),
+        });
+
+        let mut cluster = ClusterState::default();
+        cluster.observe(Observation::Groups(observed((listed.collect(), Vec::new()))));
+        cluster.observe(Observation::GroupSummaries(observed(summaries)));
+        cluster
+    }
+
+    fn summary(id: &str, problem: &GroupProblem) -> Arc<GroupSummary> {
+        Arc::new(GroupSummary {
+            id: id.into(),
+            at_ms: 0,
+            state: "Empty".to_owned(),
+            members: 0,
+            verdict: GroupVerdict::Dead,
+            topics: Vec::new(),
+            stuck: None,
+            problem: Some(problem.clone()),
+            other_problems: Vec::new(),
+        })
+    }
+
+    fn fail_to_describe(cluster: &mut ClusterState, id: &str) {
+        cluster.observe(Observation::UndescribedGroups(observed(vec![(id.into(), UnknownReason::NotAsked)])));
+    }
+
+    fn kinds(cluster: &ClusterState) -> Vec<CauseKind> {
+        cluster.causes().iter().map(|cause| cause.kind).collect()
+    }
+
+    #[test]
+    fn missing_data_ends_a_note_but_no_alarm() {
+        let mut cluster = cluster_with_notes(1);
+        fail_to_describe(&mut cluster, "late");
+        assert_eq!(kinds(&cluster), [CauseKind::LateGroup, CauseKind::StoppedGroup]);
+
+        cluster.tick(Time(3_600_000));
+        assert_eq!(kinds(&cluster), [CauseKind::LateGroup]);
+        assert_eq!(cluster.unmeasured_groups(), 2);
+    }
+
+    #[test]
+    fn alarm_remains_while_no_broker_answers() {
+        let mut cluster = cluster_with_notes(1);
+        cluster.observe(Observation::Quorum(observed(Err(UnknownReason::NotAsked))));
+
+        cluster.fail(Failure {
+            at: Time(0),
+            purpose: Purpose::AllGroups,
+            node: None,
+            error: "refused".into(),
+            is_total: true,
+        });
+
+        assert_eq!(kinds(&cluster), [CauseKind::NoAnswer, CauseKind::LateGroup]);
+    }
+
+    #[test]
+    fn deleted_group_is_neither_late_nor_unread() {
+        let mut cluster = cluster_with_notes(0);
+        fail_to_describe(&mut cluster, "late");
+        assert_eq!(cluster.facts().unread_groups.len(), 1);
+
+        cluster.observe(Observation::Groups(observed(Default::default())));
+        fail_to_describe(&mut cluster, "late");
+        assert!(cluster.causes().is_empty() && cluster.facts().unread_groups.is_empty());
+    }
+
+    #[test]
+    fn thousands_of_notes_follow_the_alarms_and_are_diagnosed_once_per_tick() {
+        let mut cluster = cluster_with_notes(2_000);
+        assert_eq!(&*cluster.groups_with_problems()[0].id, "late");
+        assert!(cluster.is_group_calm(0) && !cluster.is_group_calm(2_000));
+        assert_eq!(cluster.causes().len(), 2_001);
+
+        fail_to_describe(&mut cluster, "job-0");
+        assert_eq!(cluster.causes().len(), 2_001);
+        cluster.tick(Time(1_000));
+        assert_eq!(cluster.causes().len(), 2_000);
     }
 }

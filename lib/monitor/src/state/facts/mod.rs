@@ -27,6 +27,8 @@ use crate::snapshot::{self, Broker, Quorum, QuorumReplica, TopicColumns, Unknown
 const HEALTHY_MAX: usize = 500;
 /// Number of unhealthy partitions from which the diagnosis is repeated only once a second.
 const LARGE: usize = 2_000;
+/// Number of causes from which the same applies. Each of thousands of stopped groups has a note.
+const MANY_CAUSES: usize = 200;
 /// Time for which the answers of single nodes are current.
 const NODES_CURRENT: Duration = Duration::from_secs(120);
 
@@ -44,7 +46,9 @@ impl ClusterState {
 
     /// Discards the diagnosis after an update, unless repeating it takes long.
     pub(super) fn outdate_causes(&mut self) {
-        if self.counts.under_replicated + usize::try_from(self.led_by_silent()).unwrap_or(0) <= LARGE {
+        let unhealthy = self.counts.under_replicated + usize::try_from(self.led_by_silent()).unwrap_or(0);
+        let causes = self.derived.causes.get().map_or(0, |causes| causes.len());
+        if unhealthy <= LARGE && causes <= MANY_CAUSES {
             self.derived.causes.take();
         }
     }
@@ -104,7 +108,7 @@ impl ClusterState {
             under_way: self.known_reassignments(),
             eligible: Fact::selection(self.current_eligible_replicas()),
             groups: Fact::selection(groups),
-            unread_groups: self.diagnosis.undescribed.keys().cloned().collect(),
+            unread_groups: self.unread_groups().map(|(id, _)| Arc::clone(id)).collect(),
             // The polls search the partitions in turns.
             transactions: Fact::selection(self.diagnosis.transactions.found.clone()),
             connect: connect.map_or_else(Fact::unread, Fact::complete),
