@@ -18,7 +18,15 @@ pub fn of(model: &Model) -> String {
 
 /// Returns advice whose commands act on the cluster of the screen, which need not be that of the shell.
 pub fn in_advice(model: &Model, advice: &str) -> String {
-    advice.replace("`kr ", &format!("`{} ", program(model)))
+    let mut parts = advice.split("`kr ");
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for command in parts {
+        // These commands are complete, and would store further options in the context.
+        let changes_context = command.starts_with("context add ") || command.starts_with("context edit ");
+        let program = if changes_context { "kr".to_owned() } else { program(model) };
+        text.extend(["`", &program, " ", command]);
+    }
+    text
 }
 
 /// Returns `kr` with the options that select the cluster.

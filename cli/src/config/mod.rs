@@ -41,6 +41,7 @@ pub mod providers;
 pub mod secrets;
 mod services;
 pub mod store;
+pub(crate) mod suggested;
 mod tunnel;
 
 use std::fmt;
@@ -344,6 +345,9 @@ impl Config {
             password_stdin: global.sasl_password_stdin,
         };
         config.expand_servers(environment);
+
+        let command = config.context_command(global);
+        Arc::make_mut(&mut config.expectations).context = Some(command);
         Ok(config)
     }
 

@@ -24,6 +24,9 @@ use crate::process::environment::Environment;
 /// Value of `managed_by` for contexts of development clusters.
 const DEV: &str = "kr dev";
 
+/// Keys of the expectations. A user may set them even in the context of a development cluster.
+pub const EXPECTATION_KEYS: [&str; 4] = ["ignore_groups", "ignore_topics", "max_lag", "expect_denied"];
+
 /// Context in the configuration file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ContextEntry {
@@ -334,8 +337,17 @@ impl Store {
             entry["properties"] =
                 Item::Table(properties.iter().map(|(key, text)| (*key, Value::from(text))).collect());
         }
-        self.all_tables()?.insert(name, Item::Table(entry));
+
+        let tables = self.all_tables()?;
+        for key in EXPECTATION_KEYS {
+            if let Some(kept) = tables.get(name).and_then(|earlier| earlier.get(key)) {
+                entry[key] = kept.clone();
+            }
+        }
+        tables.insert(name, Item::Table(entry));
+
         let entry = ContextEntry {
+            expectations: self.contexts.remove(name).unwrap_or_default().expectations,
             bootstrap_servers: bootstrap.to_vec(),
             managed_by: Some(DEV.to_owned()),
             properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect_map(),

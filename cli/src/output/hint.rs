@@ -6,14 +6,13 @@
 
 use std::path::Path;
 
-use kr_client::options::properties;
 use kr_devcluster::ClusterDir;
 use kr_text::shell::{option, word};
 use serde_json::Value;
 
 use crate::args::GlobalArgs;
 use crate::config::dev_login::{DEFAULT_NAME, NAME_VARIABLE, admin_of};
-use crate::config::secrets::SecretReference;
+use crate::config::suggested::{cluster_options, config_option};
 use crate::config::{Config, ValueSource};
 use crate::process::environment::Environment;
 
@@ -203,39 +202,6 @@ impl Target {
 /// Returns true if a field or a column with this name contains advice.
 pub(crate) fn is_advice(name: &str) -> bool {
     ADVICE_FIELDS.iter().any(|field| field.eq_ignore_ascii_case(name))
-}
-
-fn config_option(global: &GlobalArgs) -> String {
-    global.config.iter().map(|path| format!(" {}", option("--config", &path.to_string_lossy()))).collect()
-}
-
-fn cluster_options(global: &GlobalArgs) -> String {
-    let list = |addresses: &[String]| (!addresses.is_empty()).then(|| addresses.join(","));
-    let given = [
-        ("-c", global.context.clone()),
-        ("-b", list(&global.bootstrap)),
-        ("--bootstrap-controller", list(&global.bootstrap_controllers)),
-        ("--schema-registry-url", global.schema_registry_url.clone()),
-        ("--connect-url", global.connect_url.clone()),
-        ("--command-config", global.command_config.as_ref().map(|path| path.display().to_string())),
-    ];
-    let properties = global.properties.iter().map(|property| ("-X", repeatable(property)));
-    let tunnel = global.tunnel_options().map(|option| (option.flag, Some(option.value)));
-    let options = given.into_iter().chain(properties).chain(tunnel);
-    options.filter_map(|(name, value)| Some(format!(" {}", option(name, &value?)))).collect()
-}
-
-/// Returns a property of `-X` as a hint may show it. Secrets are only accepted as references there, but a command or an
-/// unknown property may contain one.
-fn repeatable(property: &str) -> Option<String> {
-    let (key, value) = property.split_once('=')?;
-    let key = key.trim();
-    if matches!(SecretReference::parse(value), Some(SecretReference::Command(_))) {
-        return Some(format!("{key}=prompt:"));
-    }
-    properties::find(key)
-        .filter(|known| known.has_effect() && known.role().is_none())
-        .map(|_| property.to_owned())
 }
 
 /// Returns `--name`, unless no other cluster than the default one can be selected.

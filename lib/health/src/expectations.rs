@@ -6,17 +6,26 @@ use std::time::Duration;
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_text::count::counted;
 use kr_text::duration::show_duration;
-use kr_text::shell::{operand, option};
+use kr_text::shell::option;
 use kr_text::wildcard::matches;
 
 use crate::cause::Subject;
 use crate::data::Data;
 
+/// Command that stores expectations for the selected cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ContextCommand {
+    /// Command line without the expectations, such as `kr context edit prod`.
+    pub start: String,
+    /// Rest of the sentence, if the user must do more.
+    pub afterwards: String,
+}
+
 /// Expectations of a context. In their patterns, `*` stands for any text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Expectations {
-    /// Name of the context, if `kr context edit` can change it.
-    pub context: Option<String>,
+    /// Command that changes these expectations.
+    pub context: Option<ContextCommand>,
     /// Patterns of groups that cause no finding.
     pub ignored_groups: Vec<String>,
     /// Patterns of topics whose partitions and lag cause no finding.
@@ -87,9 +96,10 @@ impl Expectations {
 
     /// Returns the advice to declare a limit for a group.
     pub fn declare_hint(&self, group: &str) -> String {
-        let context = self.context.as_deref().map_or_else(|| "NAME".to_owned(), operand);
+        let start = self.context.as_ref().map_or("kr context edit NAME", |command| &command.start);
+        let afterwards = self.context.as_ref().map_or("", |command| &command.afterwards);
         let limit = option("--max-lag", &format!("{group}=15m"));
-        format!("to say how long its records may wait: `kr context edit {context} {limit}`")
+        format!("to say how long its records may wait: `{start} {limit}`{afterwards}")
     }
 }
 

@@ -36,7 +36,7 @@ pub use cause::{Cause, Effects, Scope, Subject};
 pub use check_id::CheckId;
 pub use data::{Data, Excused};
 pub use diagnose::{causes_of, diagnose};
-pub use expectations::Expectations;
+pub use expectations::{ContextCommand, Expectations};
 pub use fact::{Fact, Missing};
 pub use facts::{ConnectFacts, Facts};
 pub use group::{

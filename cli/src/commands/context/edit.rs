@@ -16,6 +16,7 @@ use crate::config::import::{self, SecretDestination, secret_file};
 use crate::config::paths::PathBase;
 use crate::config::property_file::Syntax;
 use crate::config::secrets::{self, SecretReference};
+use crate::config::store::EXPECTATION_KEYS;
 use crate::config::{Color, Store};
 use crate::error::unanswered;
 
@@ -30,7 +31,7 @@ Examples:
   kr context edit prod";
 
 /// Safety rules of a context.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, PartialEq, Eq, Args)]
 pub struct SafetyArgs {
     /// Refuse all changes to this cluster; --read-only=false allows them again
     #[arg(long, num_args = 0..=1, default_missing_value = "true", require_equals = true)]
@@ -125,12 +126,12 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
 /// Changes a context with the options. If they change nothing, opens it in the editor at a terminal, and otherwise fails.
 pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     let file = super::user_file(context)?;
-    check_editable(&args.name, &Store::read(&file, false)?, &file)?;
+    check_editable(args, &Store::read(&file, false)?, &file, context)?;
     let password = read_password(&args.safety, context)?;
 
     // Another command may have changed the file while the user typed.
     let (mut store, lock) = Store::read_locked(&file)?;
-    check_editable(&args.name, &store, &file)?;
+    check_editable(args, &store, &file, context)?;
     let settings = GlobalSettings::of(&args.name, &args.safety, context)?;
 
     let password =
@@ -147,6 +148,10 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
 
     let is_unchanged = toml_edit::ser::to_string(&flat(table)).unwrap_or_default() == before;
+    if is_unchanged && !args.expectations.is_empty() {
+        context.note(&format!("context \"{}\" is unchanged", args.name));
+        return Ok(Exit::DONE);
+    }
     if is_unchanged && context.io.is_interactive() {
         drop(lock);
         if !by_hand::edit(&args.name, &mut store, &file, context)? {
@@ -174,15 +179,28 @@ fn check_unused(name: &str, store: &Store, file: &Path) -> Result<(), CliError> 
     Ok(())
 }
 
-fn check_editable(name: &str, store: &Store, file: &Path) -> Result<(), CliError> {
+fn check_editable(args: &EditArgs, store: &Store, file: &Path, context: &Context) -> Result<(), CliError> {
+    let name = &args.name;
     let Some(entry) = store.contexts.get(name) else {
         return Err(store.unknown(name, file));
     };
-    if entry.is_dev() {
+    if entry.is_dev() && !changes_only_expectations(args, context) {
         let message = format!("context \"{name}\" is managed by `kr dev`");
         return Err(CliError::new(Kind::Refused, message).hint("create another one with `kr context add`"));
     }
     Ok(())
+}
+
+fn changes_only_expectations(args: &EditArgs, context: &Context) -> bool {
+    let has_connection_options = !context.global.bootstrap.is_empty()
+        || context.global.command_config.is_some()
+        || context.global.sasl_password_stdin
+        || !properties_of_options(context).is_empty();
+    let has_other_options = has_connection_options
+        || args.safety != SafetyArgs::default()
+        || args.unset.iter().any(|key| !EXPECTATION_KEYS.contains(&key.as_str()));
+    let names_expectations = !args.expectations.is_empty() || !args.unset.is_empty();
+    names_expectations && !has_other_options
 }
 
 /// Removes a property of a context, or else a setting. Returns false if there is neither. The bootstrap servers cannot be

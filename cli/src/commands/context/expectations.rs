@@ -8,7 +8,7 @@ use kr_text::duration::{parse_with_unit, show_duration};
 use toml_edit::{Array, InlineTable, Item, TableLike, value};
 
 /// Expectations of a context. They add to those that it has.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, PartialEq, Eq, Args)]
 pub struct ExpectationArgs {
     /// Report no problems of these groups; * stands for any text
     #[arg(long, value_name = "PATTERN")]
@@ -31,6 +31,11 @@ fn parse_limit(text: &str) -> Result<(String, Duration), String> {
 }
 
 impl ExpectationArgs {
+    /// Returns true if none of the options is given.
+    pub(super) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
     /// Adds the expectations to the table of a context.
     pub(super) fn enter(&self, table: &mut dyn TableLike) {
         add_patterns(table, "ignore_groups", &self.ignore_group);
