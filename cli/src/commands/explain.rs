@@ -10,6 +10,7 @@ use kr_text::shell::operand;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
+use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
 use crate::output::rows::cause::{self, CauseRow};
 
@@ -27,6 +28,8 @@ pub struct ExplainArgs {
     /// Partition (orders-0), topic, group, connector or node id [default: the whole cluster]
     #[arg(value_name = "NAME")]
     name: Option<String>,
+    #[command(flatten)]
+    fail_on: FailOnAlarmArgs,
 }
 
 impl Item for CauseRow {
@@ -79,8 +82,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         context.io.print_result("no alarms in what could be checked\n")?;
     }
 
-    let exit =
-        context.show(&Report { failures, ..Report::of(causes.iter().map(CauseRow::from).collect()) })?;
+    let exit = context.show(&Report { failures, ..Report::of(CauseRow::from_causes(&causes)) })?;
     hint_at_expected_denials(&gaps.denied(), context);
     excused.describe().iter().for_each(|sentence| context.note(sentence));
     if let Scope::Objects(subjects) = &scope {
@@ -88,7 +90,10 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
             context.note(&format!("details: `{}`", details(subject)));
         }
     }
-    Ok(if causes.iter().any(Cause::is_alarm) { Exit::CONDITION } else { exit })
+
+    let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
+    let condition = args.fail_on.or(ExitCondition::Alarm);
+    Ok(AlarmExit { alarms, condition, otherwise: exit, is_complete: exit == Exit::DONE }.finish(context))
 }
 
 /// Part of the cluster to explain.

@@ -168,8 +168,8 @@ pub enum Command {
     /// Print a summary of the health of the cluster
     ///
     /// Shows the data of the first page of `kr tui`: alarms, the quorum, brokers and unhealthy partitions.
-    /// Groups that are behind or rebalancing are watched for 6 to 30 seconds. Alarms do not change the exit
-    /// code; for a check that can fail, use `kr doctor`. With --listen, it keeps polling and serves metrics.
+    /// Groups that are behind or rebalancing are watched for 6 to 30 seconds. Alarms change the exit code
+    /// only with --fail-on alarm. With --listen, it keeps polling and serves metrics.
     Pulse(pulse::PulseArgs),
     /// Find problems in the cluster and suggest fixes
     ///

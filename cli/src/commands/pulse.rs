@@ -20,6 +20,7 @@ use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
+use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
 use crate::output::rows::cause::CauseRow;
 
@@ -35,8 +36,10 @@ const EXAMPLES: &str = "Examples:
 #[command(after_help = EXAMPLES)]
 pub struct PulseArgs {
     /// Serve /metrics for Prometheus until interrupted; a bare port binds to 127.0.0.1
-    #[arg(long, value_name = "[HOST:]PORT", value_parser = serve::parse_address)]
+    #[arg(long, value_name = "[HOST:]PORT", value_parser = serve::parse_address, conflicts_with = "fail_on")]
     listen: Option<String>,
+    #[command(flatten)]
+    fail_on: FailOnAlarmArgs,
 }
 
 impl PulseArgs {
@@ -175,7 +178,15 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
     forget_expected_denials(&context.client().await?, context);
     let exit = context.show_with_metrics(&report, || metrics::of(&report.items[0], &cluster))?;
     hint_at_expected_denials(&(&cluster.denied() - &context.config.expectations.denied), context);
-    Ok(exit)
+
+    let pulse = &report.items[0];
+    let result = AlarmExit {
+        alarms: pulse.alarms.len(),
+        condition: args.fail_on.or(ExitCondition::NotMet),
+        otherwise: exit,
+        is_complete: pulse.unchecked.is_empty(),
+    };
+    Ok(result.finish(context))
 }
 
 impl Pulse {
@@ -187,7 +198,7 @@ impl Pulse {
         let margin = explain::margin(state);
         Self {
             alarms: state.alarms().iter().map(Cause::summary).collect(),
-            causes: state.causes().iter().map(CauseRow::from).collect(),
+            causes: CauseRow::from_causes(state.causes()),
             unchecked: state.gaps(),
             findings: findings(state),
             cluster_id: state.cluster.as_ref().and_then(|seen| seen.value.id.as_deref().map(str::to_owned)),

@@ -1,6 +1,7 @@
 //! Everything that a command needs: streams, configuration, a client that connects on first use, and the output of
 //! reports.
 
+pub(crate) mod alarm_exit;
 pub(crate) mod cluster_identity;
 mod connect;
 mod connection_hints;

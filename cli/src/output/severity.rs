@@ -6,8 +6,14 @@ use kr_kafka::finding::Severity;
 
 use crate::output::{Cell, TextStyle};
 
-/// Returns the parser of `--fail-on`. Help shows one spelling of each severity.
+/// Returns the parser of `--fail-on`.
 pub(crate) fn severity_parser() -> impl TypedValueParser<Value = Severity> {
+    PossibleValuesParser::new(severity_values())
+        .try_map(|text| Severity::parse(&text).ok_or("unknown severity"))
+}
+
+/// Returns the severities as values of an option. Help shows one spelling of each.
+pub(crate) fn severity_values() -> Vec<PossibleValue> {
     let value = |severity: Severity| {
         let help = match severity {
             Severity::Information => "Worth knowing, not a problem",
@@ -17,8 +23,7 @@ pub(crate) fn severity_parser() -> impl TypedValueParser<Value = Severity> {
         };
         PossibleValue::new(severity.short_name()).aliases(&severity.spellings()[1..]).help(help)
     };
-    PossibleValuesParser::new(Severity::ALL.map(value))
-        .try_map(|text| Severity::parse(&text).ok_or("unknown severity"))
+    Severity::ALL.map(value).into()
 }
 
 /// `--fail-on` of commands whose findings are all warnings.

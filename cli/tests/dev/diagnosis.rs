@@ -73,9 +73,10 @@ fn two_quorums_with_one_cluster_id_fail_the_checks() {
     );
 }
 
-struct Exporter(Child);
+/// Process that ends with the test.
+pub(super) struct Background(pub(super) Child);
 
-impl Drop for Exporter {
+impl Drop for Background {
     fn drop(&mut self) {
         let _ = (self.0.kill(), self.0.wait());
     }
@@ -88,7 +89,7 @@ fn exporter_serves_the_lag_of_groups_until_the_cluster_is_down() {
     user.produce("orders", 0..7);
     user.done(&words("group create a\"b --topic orders --to earliest"));
     let mut exporter =
-        Exporter(user.command(&words("pulse --listen 0")).stderr(Stdio::piped()).spawn().unwrap());
+        Background(user.command(&words("pulse --listen 0")).stderr(Stdio::piped()).spawn().unwrap());
     let mut lines = BufReader::new(exporter.0.stderr.take().unwrap()).lines().map(Result::unwrap);
     let address =
         lines.find_map(|line| Some(line.split('/').nth(2)?.to_owned())).expect("it prints its address");

@@ -1,6 +1,8 @@
 //! Tests of the advice of the diagnosis, of what it does not call an alarm, and of the expectations of a context.
 
-use super::diagnosis::until_printed;
+use std::process::Stdio;
+
+use super::diagnosis::{Background, until_printed};
 use super::{User, text, words};
 
 /// Returns the entry of a cause in the output of `kr doctor` or `kr explain`.
@@ -41,7 +43,7 @@ fn context_sets_the_allowed_lag_and_ignores_groups() {
 
     user.done(&words("context edit ops --max-lag billing=5m"));
     for line in ["doctor", "pulse", "explain billing"] {
-        until_printed(&user, &format!("{line} -c ops"), "WARNING  group billing has stopped");
+        until_printed(&user, &format!("{line} -c ops"), "WARNING  group billing is late");
     }
 
     user.done(&words("context edit ops --ignore-group bill*"));
@@ -50,6 +52,73 @@ fn context_sets_the_allowed_lag_and_ignores_groups() {
         assert!(!printed.contains("group billing"), "{printed}");
     }
     user.done(&words("group explain billing -c ops --between 1s"));
+}
+
+#[test]
+fn group_with_members_is_late_after_twelve_minutes_whatever_its_client() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1 --topic old:1 --topic new:1"));
+    user.produce_with(&["old", "-T", "-24h"], 0..10);
+    user.produce_with(&["new", "-T", "-3m"], 0..10);
+
+    let mut members = Vec::new();
+    for (group, topic, client) in [
+        ("plain", "old", "app"),
+        ("sink", "old", "connector-consumer-files-0"),
+        ("streams", "old", "app-1-StreamThread-1-consumer"),
+        ("recent", "new", "app"),
+    ] {
+        user.done(&words(&format!("group create {group} --topic {topic} --to earliest")));
+        let line = format!("consume {topic} -F -g {group} -X client.id={client}");
+        members.push(Background(user.command(&words(&line)).stdout(Stdio::null()).spawn().unwrap()));
+        until_printed(&user, &format!("group describe {group}"), "Stable");
+    }
+
+    let printed = text(&user.kr(&["explain"]).stdout);
+    for group in ["plain", "sink", "streams"] {
+        entry(&printed, &format!("WARNING  group {group} is late"));
+    }
+    assert_eq!(printed.matches("WARNING").count(), 3, "{printed}");
+}
+
+#[test]
+fn lost_records_in_an_ignored_topic_do_not_hide_the_lag_in_another() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1 --topic orders:1 --topic tmp.a:1"));
+    user.produce_with(&["orders", "-T", "-1h"], 0..10);
+    user.produce("tmp.a", 0..10);
+    user.done(&words("group create billing --topic orders --topic tmp.a --to earliest"));
+    user.done(&words("topic trim tmp.a --to 5 --yes"));
+    user.done(&words("context edit dev --ignore-topic tmp.* --max-lag billing=5m"));
+
+    for line in ["doctor", "explain", "pulse -o wide", "group explain billing --between 1s"] {
+        let printed = until_printed(&user, line, "exit code");
+        assert!(
+            entry(&printed, "WARNING  ").contains("orders") && !printed.contains("tmp.a-0: "),
+            "{printed}"
+        );
+        assert_eq!(printed.matches("WARNING  ").count(), 1, "{printed}");
+    }
+}
+
+#[test]
+fn context_of_a_dev_cluster_keeps_the_advised_limit_and_refuses_other_changes() {
+    let user = User::new();
+    user.done(&words(&format!("dev up -d --port {} -n 1 --topic orders:1", super::lasting_port())));
+    user.produce_with(&["orders", "-T", "-1h"], 0..10);
+    user.done(&words("group create billing --topic orders --to earliest"));
+
+    let note = user.done(&["explain"]);
+    let advice =
+        note.split('`').find(|part| part.contains("--max-lag")).unwrap().strip_prefix("kr ").unwrap();
+    user.done(&words(advice));
+    for other in ["--read-only", "-X client.id=a", "--unset managed_by"] {
+        assert_eq!(user.fails(&words(&format!("{advice} {other}"))).0, 6, "{other}");
+    }
+
+    user.done(&words("dev down"));
+    user.done(&words("dev up -d"));
+    until_printed(&user, "explain", "WARNING  group billing is late");
 }
 
 #[test]

@@ -93,7 +93,7 @@ fn producers_are_not_requested_without_an_open_transaction() {
 }
 
 #[test]
-fn doctor_and_pulse_report_a_stuck_rebalance() {
+fn doctor_and_pulse_note_a_stuck_rebalance_without_lag() {
     let cluster = cluster(ALL, rebalance);
     let (doctor, pulse) = std::thread::scope(|scope| {
         let doctor = scope.spawn(|| run(&cluster, "doctor --only A04,A05").1);
@@ -102,7 +102,9 @@ fn doctor_and_pulse_report_a_stuck_rebalance() {
     });
     let found = doctor["items"].as_array().unwrap();
     assert_eq!((found.len(), &found[0]["check"]), (1, &"A05".into()), "{doctor}");
-    assert_eq!(pulse["items"][0]["alarms"][0], "stuck rebalance of group billing", "{pulse}");
+    let cause = &pulse["items"][0]["causes"][0];
+    assert_eq!(cause["title"], "stuck rebalance of group billing", "{pulse}");
+    assert_eq!([&found[0]["severity"], &cause["severity"]], ["info", "info"]);
 }
 
 #[test]

@@ -17,6 +17,7 @@ mod generated;
 mod group_changes;
 mod groups;
 mod hostile;
+mod late_groups;
 mod metrics;
 mod migrate;
 mod migrate_files;

@@ -66,7 +66,8 @@ impl Screen {
         let (outbox, messages) = inbox::queues();
         let (polls, wanted_polls) = mpsc::unbounded_channel();
         let (tasks, wanted_tasks) = mpsc::unbounded_channel();
-        tokio::spawn(command_runner::run(runner, client, wanted_polls, wanted_tasks, outbox));
+        let options = kr_monitor::poller::PollOptions::new(client);
+        tokio::spawn(command_runner::run(runner, options, wanted_polls, wanted_tasks, outbox));
         let settings = Settings {
             cluster: "test".to_owned(),
             is_dev: true,

@@ -3,26 +3,27 @@
 mod overview;
 mod rows;
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use kr_connect::Connect;
 use kr_health::checks::{self, Check, Finding};
 use kr_health::{Cause, CauseKind, CheckId, Data};
-use kr_kafka::finding::Severity;
 use kr_ops::advice::diagnose;
 use kr_ops::facts::{Reading, Wanted};
 
 use self::overview::Overview;
 use self::rows::{CheckRow, DoctorSummary, FindingRow};
 use crate::commands::prelude::*;
+use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOn};
 use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
 use crate::output::Format;
 use crate::output::metrics::{Metrics, lower_bound};
 use crate::output::rows::cause::CauseRow;
-use crate::output::severity::severity_parser;
 
 const EXAMPLES: &str = "Examples:
   kr doctor
+  kr doctor --fail-on alarm
   kr doctor --fail-on warning -o json
   kr doctor --only P01,P02,Q01
   kr doctor -o prometheus
@@ -32,9 +33,9 @@ const EXAMPLES: &str = "Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct DoctorArgs {
-    /// Exit with code 3 if a finding has at least this severity
-    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "error")]
-    fail_on: Severity,
+    /// Exit with code 3 if a finding has at least this severity, or if there is an alarm
+    #[arg(long, value_parser = FailOn::parser(), value_name = "SEVERITY", default_value = "error")]
+    fail_on: FailOn,
     /// Only run these checks
     #[arg(long, value_name = "IDS", value_delimiter = ',')]
     only: Vec<String>,
@@ -47,7 +48,7 @@ pub struct DoctorArgs {
 }
 
 /// Runs `kr doctor`: selects the checks, reads the data that they need, and reports the result. Exits with
-/// [`Exit::CONDITION`] if a finding reaches `--fail-on`.
+/// [`Exit::CONDITION`] if the condition of `--fail-on` is met.
 pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut wanted = select(&args.only)?;
     if args.list {
@@ -76,21 +77,14 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     if context.view.format == Format::Prometheus {
         context.show_with_metrics(&report, || metrics(&client, &wanted, findings, skipped))?;
     } else {
-        let causes = causes.iter().map(CauseRow::from).collect();
+        let causes = CauseRow::from_causes(causes);
         show(args, report, DoctorSummary { causes, excused: reading.excused.describe() }, context)?;
     }
     note_summary(wanted.len(), &reading, &diagnosis, ignored_note, context);
 
-    let fails = findings.iter().any(|finding| finding.severity() >= args.fail_on);
-    if !fails {
-        return Ok(exit);
-    }
-
-    // Scripts run this command to decide whether they can restart the next broker.
-    if causes.iter().any(|cause| cause.kind == CauseKind::BrokerDown && !cause.is_alarm()) {
-        context.note("the checks fail until every broker is back");
-    }
-    Ok(Exit::CONDITION)
+    let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
+    let condition = diagnosis.exit_condition(args.fail_on);
+    Ok(AlarmExit { alarms, condition, otherwise: exit, is_complete: exit == Exit::DONE }.finish(context))
 }
 
 /// Result of the checks.
@@ -120,6 +114,21 @@ impl Diagnosis {
             causes.retain(|cause| findings.iter().any(|finding| explains(cause, finding)));
         }
         (Self { findings, skipped, causes }, failures)
+    }
+
+    fn exit_condition(&self, fail_on: FailOn) -> ExitCondition {
+        let FailOn::Finding(severity) = fail_on else { return ExitCondition::Alarm };
+        let failing = self.findings.iter().filter(|finding| finding.severity() >= severity);
+        let Some(worst) = failing.min_by_key(|finding| Reverse(finding.severity())) else {
+            return ExitCondition::NotMet;
+        };
+
+        // Scripts run this command to decide whether they can restart the next broker.
+        if self.causes.iter().any(|cause| cause.kind == CauseKind::BrokerDown && !cause.is_alarm()) {
+            return ExitCondition::Met("the checks fail until every broker is back".to_owned());
+        }
+        let severity = worst.severity().short_name();
+        ExitCondition::Met(format!("check {} has a finding of severity {severity}", worst.check.id))
     }
 
     /// Returns a row for each finding, with the first cause that explains it.

@@ -10,7 +10,7 @@ use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
 use kr_collect::GroupSurvey;
 use kr_connect::Connect;
-use kr_health::{Cause, Fact, Facts, GroupEvidence, GroupFinding, Subject, diagnose};
+use kr_health::{Cause, Fact, Facts, FindingId, GroupEvidence, GroupFinding, Subject, diagnose};
 use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
@@ -21,7 +21,9 @@ use serde::Serialize;
 
 use super::select::GroupSelection;
 use crate::context::Context;
+use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::error::{CliError, Exit};
+use crate::output::rows::cause::write_headline;
 use crate::output::rows::lag::LagFields;
 use crate::output::schemas::published;
 use crate::output::{Item, Page};
@@ -40,6 +42,8 @@ pub struct ExplainArgs {
     /// Time between two measurements; should exceed the members' auto.commit.interval.ms
     #[arg(long, value_name = "DURATION", default_value = "6s", value_parser = parse_duration)]
     between: Duration,
+    #[command(flatten)]
+    fail_on: FailOnAlarmArgs,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -88,6 +92,11 @@ struct Finding {
     advice: Option<String>,
     /// Explanation in a few words; null without evidence for one.
     reason: Option<String>,
+    /// True if the finding is an alarm. A problem within the group's limit is none.
+    alarm: bool,
+    /// Severity for people, as in `kr explain`.
+    #[serde(skip)]
+    level: kr_health::Severity,
 }
 
 impl Finding {
@@ -99,13 +108,15 @@ impl Finding {
             evidence: cause.evidence.clone(),
             advice: cause.next.first().cloned(),
             reason: None,
+            alarm: cause.is_alarm(),
+            level: cause.severity,
         }
     }
-}
 
-impl From<GroupFinding> for Finding {
-    fn from(found: GroupFinding) -> Self {
-        let severity = if found.is_problem { Severity::Problem } else { Severity::Note };
+    fn from_group(found: GroupFinding, case: &GroupEvidence) -> Self {
+        let is_expected = case.is_expected(&found);
+        let severity = if found.is_problem && !is_expected { Severity::Problem } else { Severity::Note };
+        let alarm = found.is_alarm;
         Self {
             id: found.id.name(),
             severity,
@@ -113,6 +124,8 @@ impl From<GroupFinding> for Finding {
             evidence: found.evidence,
             reason: found.reason,
             advice: Some(found.advice),
+            alarm,
+            level: if alarm { kr_health::Severity::Warning } else { kr_health::Severity::Information },
         }
     }
 }
@@ -133,11 +146,7 @@ impl Item for Explanation {
 
             for finding in &group.findings {
                 page.gap();
-                let severity = match finding.severity {
-                    Severity::Problem => "PROBLEM",
-                    Severity::Note => "note",
-                };
-                page.line(&format!("{severity}  {}: {}", finding.id, finding.what));
+                write_headline(finding.level, &format!("{}: {}", finding.id, finding.what), page);
                 for evidence in &finding.evidence {
                     page.line(&format!("  {evidence}"));
                 }
@@ -163,7 +172,7 @@ impl Item for Explanation {
 
 published!(Explanation, "group explain");
 
-/// Runs `kr group explain`: observes the groups, and prints their findings with the causes in the cluster. Exits with
+/// Runs `kr group explain`: observes the groups, and prints their findings with the causes in the cluster. By default, exits with
 /// [`Exit::CONDITION`] if a group has a problem and nothing failed.
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let names = args.pick.read(context).await?;
@@ -197,24 +206,35 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         report.failures.push(Failure { hint: cause.or(failure.hint), ..failure });
     }
 
-    let has_problem = report
-        .items
-        .iter()
-        .flat_map(|item| &item.findings)
-        .any(|finding| finding.severity == Severity::Problem);
     let exit = context.show(&report)?;
-    Ok(if exit == Exit::DONE && has_problem { Exit::CONDITION } else { exit })
+
+    let findings = || report.items.iter().flat_map(|item| &item.findings);
+    let by_default = match findings().find(|finding| finding.severity == Severity::Problem) {
+        Some(problem) if exit == Exit::DONE => {
+            ExitCondition::Met(format!("found the problem \"{}\"", problem.id))
+        }
+        _ => ExitCondition::NotMet,
+    };
+    let blocks_unread_group = |cause: &&Cause| {
+        survey.unread.iter().any(|(id, _)| cause.concerns(&Subject::Group(id.as_str().into())))
+    };
+    let outages = causes.iter().filter(|cause| cause.is_alarm()).filter(blocks_unread_group).count();
+    let result = AlarmExit {
+        alarms: findings().filter(|finding| finding.alarm).count() + outages,
+        condition: args.fail_on.or(by_default),
+        otherwise: exit,
+        is_complete: exit == Exit::DONE && hidden.is_none(),
+    };
+    Ok(result.finish(context))
 }
 
 /// Lists the causes in the cluster that block a group, and then its own findings. Prints a note if the context expects a
 /// finding.
 fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> Explanation {
-    let mut findings = case.findings();
+    let findings = case.findings();
     let verdict = case.verdict(&findings);
-    if findings.iter().any(|finding| case.is_expected(finding)) {
-        for finding in &mut findings {
-            finding.is_problem &= !case.is_expected(finding);
-        }
+    let is_late = findings.iter().any(|found| found.id == FindingId::Late);
+    if findings.iter().any(|found| case.is_expected(found)) {
         context.note(&format!(
             "the context expects this of group {}, so it is only a note",
             case.second.group.id
@@ -222,11 +242,10 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
     }
 
     let looked_for_ms = case.second.at_ms - case.oldest().at_ms;
-    let latest = case.second;
     let mut listed: Vec<Finding> =
-        causes.iter().filter(|cause| cause.blocks(&latest.group.id)).map(Finding::of_cause).collect();
+        causes.iter().filter(|cause| cause.blocks(&case.second.group.id)).map(Finding::of_cause).collect();
     let is_blocked_by_cluster = !listed.is_empty();
-    for mut finding in findings.into_iter().map(Finding::from) {
+    for mut finding in findings.into_iter().map(|found| Finding::from_group(found, &case)) {
         // The advice would blame the members.
         if is_blocked_by_cluster {
             finding.advice = None;
@@ -234,6 +253,7 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
         listed.push(finding);
     }
 
+    let latest = case.second;
     Explanation {
         total: latest.positions.iter().collect(),
         group: latest.group.id,
@@ -242,7 +262,7 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
         coordinator: latest.group.coordinator.map(|id| id.0),
         members: latest.group.members.len(),
         verdict: verdict.name(),
-        label: verdict.label(),
+        label: if is_late { "late" } else { verdict.label() },
         findings: listed,
         looked_for_ms,
     }

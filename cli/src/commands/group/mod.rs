@@ -49,8 +49,8 @@ pub enum GroupCommand {
     /// Diagnose groups that are stuck, rebalancing, slow or stopped
     ///
     /// Observes each group up to three times, by default 6 seconds apart, and prints a verdict with its
-    /// evidence. Exits with 3 if it finds a problem. To see the record at which a group is stuck, use
-    /// `kr group peek`.
+    /// evidence. Exits with 3 if it finds a problem, or with --fail-on alarm only for an alarm. To see the
+    /// record at which a group is stuck, use `kr group peek`.
     Explain(explain::ExplainArgs),
     /// Show the records around a group's committed offsets
     ///

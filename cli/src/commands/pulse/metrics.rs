@@ -125,10 +125,12 @@ pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
 pub(super) fn add_causes(metrics: &mut Metrics, causes: &[CauseRow]) {
     let mut gauge = metrics.gauge("cause", "1 for each cause of a problem.");
     for cause in causes {
-        gauge.sample(
-            &[("cause", &cause.cause), ("severity", &cause.severity), ("target", &cause.target)],
-            Some(1),
-        );
+        let mut labels: Vec<(&str, &dyn std::fmt::Display)> =
+            vec![("cause", &cause.cause), ("severity", &cause.severity), ("target", &cause.target)];
+        if let Some(alarm) = &cause.explains {
+            labels.push(("explains", alarm));
+        }
+        gauge.sample(&labels, Some(1));
     }
 }
 

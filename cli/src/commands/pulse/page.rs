@@ -5,11 +5,11 @@ use kr_text::local_time::show_rfc3339;
 
 use super::Pulse;
 use crate::commands::prelude::*;
-use crate::output::rows::cause;
+use crate::output::rows::cause::{self, CauseRow};
 
 const COLUMNS: usize = 80;
-/// Lines of a terminal with 24, less the next prompt and the line that says what was left out.
-const LINES: usize = 22;
+/// Lines of a terminal with 24, less the next prompt and the lines about what was left out and the exit code.
+const LINES: usize = 21;
 
 impl Item for Pulse {
     const KIND: &'static str = "kr.pulse/v1";
@@ -41,6 +41,11 @@ fn write_rows(page: &mut Page, count: usize, write: impl Fn(&mut Page, usize)) -
     written.unwrap_or(0) == count
 }
 
+/// Returns the number of titles that causes need. Groups with the same kind of cause share one.
+fn title_count(causes: &[&CauseRow]) -> usize {
+    causes.chunk_by(|one, other| one.is_always_named() && one.cause == other.cause).count()
+}
+
 impl Pulse {
     fn write_all(&self, page: &mut Page) {
         cause::write_first(&self.causes, page);
@@ -55,27 +60,42 @@ impl Pulse {
         // What was not checked is never left out.
         self.write_limits(page);
 
-        let mut is_complete = true;
-        for (index, cause) in self.causes.iter().enumerate() {
-            let later_titles = self.causes.len() - index - 1;
-            if is_complete
-                && try_write(page, later_titles, |page| cause::write_all(std::slice::from_ref(cause), page))
-            {
-                continue;
-            }
-            is_complete = false;
-            if index == 0 {
-                page.gap();
-                cause.write_title(page);
-            } else if !try_write(page, 0, |page| cause.write_title(page)) {
-                return false;
-            }
-        }
-
-        is_complete
+        self.write_causes(page)
             && try_write(page, 0, |page| self.write_brokers(page))
             && write_rows(page, self.worst.len(), |page, rows| self.write_worst(page, rows))
             && write_rows(page, self.events.len(), |page, rows| self.write_events(page, rows))
+    }
+
+    /// Writes paragraphs while they fit, and then titles. Returns true if each cause has its paragraph.
+    fn write_causes(&self, page: &mut Page) -> bool {
+        let causes = cause::for_people(&self.causes);
+        let mut rest = causes.as_slice();
+        while let [first, later @ ..] = rest
+            && try_write(page, title_count(later), |page| first.write_paragraph(page))
+        {
+            rest = later;
+        }
+        if rest.is_empty() {
+            return true;
+        }
+
+        // The most urgent cause and the names of groups appear even if they do not fit.
+        let mut is_first = rest.len() == causes.len();
+        if is_first {
+            page.gap();
+        }
+        let mut has_room = true;
+        for run in rest.chunk_by(|one, other| one.is_always_named() && other.is_always_named()) {
+            if run[0].is_always_named() {
+                cause::write_group_names(run, page);
+            } else if is_first {
+                run[0].write_title(page);
+            } else if has_room {
+                has_room = try_write(page, 0, |page| run[0].write_title(page));
+            }
+            is_first = false;
+        }
+        false
     }
 
     /// Writes what the alarms do not cover.

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::output::{Page, TextStyle};
 
-/// Number of similar causes after which people see only their number.
+/// Number of similar causes after which people see only their number or names.
 const ALIKE_MAX: usize = 3;
 
 /// Reason for one or many symptoms.
@@ -27,12 +27,19 @@ pub struct CauseRow {
     effects: Effects,
     /// Recommended steps.
     next: Vec<String>,
+    /// `late-group` if this entry only repeats that alarm under the identifier of its explanation; otherwise null. Skip
+    /// such entries when you count alarms.
+    pub explains: Option<&'static str>,
     #[serde(skip)]
-    style: TextStyle,
+    level: Severity,
+    /// Kind and id of a group that a shortened list must still name.
+    #[serde(skip)]
+    named_group: Option<(CauseKind, String)>,
 }
 
 impl From<&Cause> for CauseRow {
     fn from(cause: &Cause) -> Self {
+        let group = if cause.kind.is_of_group() { cause.scope.groups.first() } else { None };
         Self {
             cause: cause.kind.name(),
             severity: cause.severity.short_name(),
@@ -41,37 +48,111 @@ impl From<&Cause> for CauseRow {
             evidence: cause.evidence.clone(),
             effects: cause.effects,
             next: cause.next.clone(),
-            style: if cause.severity >= Severity::Error { TextStyle::Bad } else { TextStyle::Warning },
+            explains: None,
+            level: cause.severity,
+            named_group: group.map(|id| (cause.kind, id.to_string())),
         }
     }
 }
 
 impl CauseRow {
+    /// Returns a row for each cause, and one more for its explanation, on which scripts and alert rules may depend.
+    pub fn from_causes(causes: &[Cause]) -> Vec<Self> {
+        let mut rows = Vec::new();
+        for cause in causes {
+            rows.push(Self::from(cause));
+            if let Some(explanation) = cause.explanation {
+                rows.push(Self {
+                    cause: explanation.name(),
+                    explains: Some(cause.kind.name()),
+                    ..Self::from(cause)
+                });
+            }
+        }
+        rows
+    }
+
+    /// Returns true if [`write_group_names`] names the cause.
+    pub fn is_always_named(&self) -> bool {
+        self.named_group.is_some()
+    }
+
     /// Writes the severity and the title.
     pub fn write_title(&self, page: &mut Page) {
-        page.styled_line(&format!("{}  {}", self.severity.to_uppercase(), self.title), self.style);
+        write_headline(self.level, &self.title, page);
     }
-}
 
-/// Writes a paragraph for each cause.
-pub fn write_all(causes: &[CauseRow], page: &mut Page) {
-    for cause in causes {
+    /// Writes the cause as a paragraph.
+    pub fn write_paragraph(&self, page: &mut Page) {
         page.gap();
-        cause.write_title(page);
-        let steps = cause.next.iter().map(|step| format!("-> {step}"));
-        for line in cause.effects.describe().into_iter().chain(cause.evidence.iter().cloned()).chain(steps) {
+        self.write_title(page);
+        let steps = self.next.iter().map(|step| format!("-> {step}"));
+        for line in self.effects.describe().into_iter().chain(self.evidence.iter().cloned()).chain(steps) {
             page.line(&format!("  {line}"));
         }
     }
 }
 
-/// Like [`write_all`], but only the first few of each kind.
+/// Writes a severity and a title. Only alarms have a colour.
+pub fn write_headline(severity: Severity, title: &str, page: &mut Page) {
+    let style = match severity {
+        Severity::Information => TextStyle::Plain,
+        Severity::Warning => TextStyle::Warning,
+        Severity::Error | Severity::Blocker => TextStyle::Bad,
+    };
+    page.styled_line(&format!("{}  {title}", severity.short_name().to_uppercase()), style);
+}
+
+/// Returns the rows that people see: one for each cause.
+pub fn for_people(causes: &[CauseRow]) -> Vec<&CauseRow> {
+    causes.iter().filter(|cause| cause.explains.is_none()).collect()
+}
+
+/// Writes a paragraph for each cause.
+pub fn write_all(causes: &[CauseRow], page: &mut Page) {
+    for_people(causes).iter().for_each(|cause| cause.write_paragraph(page));
+}
+
+/// Like [`write_all`], but only the first few of each kind get a paragraph.
 pub fn write_first(causes: &[CauseRow], page: &mut Page) {
-    for alike in causes.chunk_by(|one, other| (one.cause, one.severity) == (other.cause, other.severity)) {
-        write_all(&alike[..alike.len().min(ALIKE_MAX)], page);
-        if alike.len() > ALIKE_MAX {
-            page.gap();
-            page.line(&format!("and {} more like this; `kr explain` lists all", alike.len() - ALIKE_MAX));
+    for alike in for_people(causes).chunk_by(|one, other| are_alike(one, other)) {
+        let (first, rest) = alike.split_at(alike.len().min(ALIKE_MAX));
+        first.iter().for_each(|cause| cause.write_paragraph(page));
+
+        let Some(next) = rest.first() else { continue };
+        page.gap();
+        if next.is_always_named() {
+            write_group_names(rest, page);
+        } else {
+            page.line(&format!("and {} more like this; `kr explain` lists all", rest.len()));
         }
     }
+}
+
+/// Names all groups, in one line for each kind of cause. Even a note may be about a service that has died.
+pub fn write_group_names(causes: &[&CauseRow], page: &mut Page) {
+    for alike in causes.chunk_by(|one, other| are_alike(one, other)) {
+        let first = alike[0];
+        let Some((kind, first_id)) = &first.named_group else { continue };
+        let ids: Vec<&str> =
+            alike.iter().filter_map(|cause| Some(cause.named_group.as_ref()?.1.as_str())).collect();
+        let names = ids.join(", ");
+
+        let title = match kind {
+            _ if alike.len() == 1 => first.title.clone(),
+            CauseKind::LateGroup => format!("{} late groups: {names}", ids.len()),
+            CauseKind::StoppedGroup => format!("{} groups without members: {names}", ids.len()),
+            _ => format!("{} groups with the cause {}: {names}", ids.len(), kind.name()),
+        };
+        write_headline(first.level, &title, page);
+
+        // This advice has the command that declares a limit.
+        if *kind == CauseKind::StoppedGroup {
+            first.next.iter().for_each(|step| page.line(&format!("  -> {first_id}: {step}")));
+        }
+    }
+}
+
+fn are_alike(one: &CauseRow, other: &CauseRow) -> bool {
+    one.cause == other.cause && one.level == other.level
 }

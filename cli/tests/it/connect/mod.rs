@@ -369,6 +369,20 @@ fn failed_task_is_a_problem_in_every_view_until_it_is_repaired() {
 }
 
 #[test]
+fn late_sink_stays_an_alarm_while_its_connector_is_idle() {
+    let project = Project::with_rules("max_lag = { \"connect-*\" = \"5m\" }");
+    project.worker.state().connectors.remove("archive");
+    super::late_groups::add_stopped_groups(&project.cluster, &["connect-mirror"]);
+
+    for state in ["UNASSIGNED", "PAUSED"] {
+        project.worker.state().connectors.get_mut("mirror").unwrap().state = state;
+        for line in ["doctor", "explain", "group explain connect-mirror", "pulse"] {
+            project.expect(&format!("{line} --fail-on alarm"), 3, "late");
+        }
+    }
+}
+
+#[test]
 fn context_without_workers_has_no_checks_for_them() {
     let cluster = FakeCluster::start(3);
     assert!(!kr_on(&cluster, &["doctor", "-o", "prometheus"]).stdout.contains("C01"));

@@ -1,0 +1,126 @@
+//! Tests that the four commands of the diagnosis agree about groups, and of the command that declares a limit.
+
+use kr_test_support::fake::{FakeCluster, batch};
+use kr_wire::compression::Codec;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::{Ran, Setting, run_in};
+
+const COMMANDS: [&str; 4] = ["doctor", "explain", "group explain billing", "pulse"];
+
+/// Adds groups without members, whose unread records in the topic `orders` are years old.
+pub fn add_stopped_groups(cluster: &FakeCluster, ids: &[&str]) {
+    let mut state = cluster.state();
+    state.add_topic("orders", 1);
+    state.partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
+    for id in ids {
+        state.groups.entry((*id).to_owned()).or_default().committed.insert(("orders".to_owned(), 0), 0);
+    }
+}
+
+struct Operator {
+    cluster: FakeCluster,
+    home: TempDir,
+}
+
+impl Operator {
+    fn new(groups: &[&str]) -> Self {
+        let cluster = FakeCluster::start(3);
+        add_stopped_groups(&cluster, groups);
+        Self { cluster, home: tempfile::tempdir().unwrap() }
+    }
+
+    fn run(&self, line: &str) -> Ran {
+        let line = line.replace("ADDRESS", &self.cluster.bootstrap().join(","));
+        let environment = vec![("HOME".to_owned(), self.home.path().display().to_string())];
+        run_in(Setting { environment, ..Setting::clean() }, &line.split(' ').collect::<Vec<_>>())
+    }
+
+    /// Checks the exit code and that the last line explains it. Returns the standard output.
+    #[track_caller]
+    fn diagnose(&self, line: &str, code: u8, reason: &str) -> String {
+        let ran = self.run(line);
+        let last = ran.stderr.lines().last().unwrap_or_default();
+        let is_explained = last.starts_with(&format!("exit code {code}: ")) && last.contains(reason);
+        assert!(ran.code == code && is_explained, "{line}\n{}", ran.page());
+        ran.stdout
+    }
+
+    /// Runs the declaring command that another command advises.
+    fn declare_as_advised(&self, line: &str) {
+        let page = self.run(line).page();
+        let advice = page.split('`').find(|part| part.contains("--max-lag")).expect(&page);
+        let ran = self.run(advice.strip_prefix("kr ").unwrap());
+        assert_eq!(ran.code, 0, "{advice}\n{}", ran.page());
+    }
+}
+
+#[test]
+fn group_without_members_is_a_note_in_every_command_until_its_limit_is_declared() {
+    let operator = Operator::new(&["billing"]);
+    operator.run("context add prod -b ADDRESS");
+    for (line, default_code) in COMMANDS.into_iter().zip([0, 0, 3, 0]) {
+        let page = operator.diagnose(line, default_code, "no alarms");
+        assert!(page.contains("INFO  ") && !page.contains("WARNING  "), "{page}");
+        assert!(page.contains("`kr context edit prod --max-lag billing="), "{page}");
+        operator.diagnose(&format!("{line} --fail-on alarm"), 0, "no alarms");
+    }
+
+    operator.declare_as_advised("explain");
+    for (line, default_code) in COMMANDS.into_iter().zip([0, 3, 3, 0]) {
+        let page = operator.diagnose(line, default_code, "1 alarm");
+        let alarms: Vec<&str> = page.lines().filter(|line| line.starts_with("WARNING  ")).collect();
+        assert!(matches!(alarms[..], [alarm] if alarm.contains("late")), "{page}");
+        operator.diagnose(&format!("{line} --fail-on alarm"), 3, "1 alarm");
+    }
+
+    operator.run("context edit prod --ignore-group billing");
+    for line in COMMANDS {
+        operator.diagnose(&format!("{line} --fail-on alarm"), 0, "no alarms");
+    }
+}
+
+#[test]
+fn advice_without_a_context_adds_one_and_then_edits_it() {
+    let operator = Operator::new(&["audit", "billing"]);
+    operator.declare_as_advised("explain audit -b ADDRESS -X client.id=on-call");
+    operator.declare_as_advised("explain billing -b ADDRESS");
+
+    operator.diagnose("explain -c kafka", 3, "2 alarms");
+    assert!(operator.run("context show kafka").stdout.contains("on-call"));
+}
+
+#[test]
+fn programs_get_a_late_group_also_under_the_id_of_its_explanation() {
+    let operator = Operator::new(&["billing"]);
+    operator.run("context add prod -b ADDRESS --max-lag billing=5m");
+
+    for (line, path) in [("doctor", "/summary/causes"), ("explain", "/items"), ("pulse", "/items/0/causes")] {
+        let document: Value = serde_json::from_str(&operator.run(&format!("{line} -o json")).stdout).unwrap();
+        let rows = document.pointer(path).unwrap().as_array().unwrap();
+        let found: Value =
+            rows.iter().map(|row| json!([row["cause"], row["severity"], row["explains"]])).collect();
+        let wanted = json!([["late-group", "warning", null], ["stopped-group", "warning", "late-group"]]);
+        assert_eq!(found, wanted, "{line}");
+    }
+
+    let ran = operator.run("pulse -o prometheus");
+    let labels =
+        r#"cause="stopped-group",severity="warning",target="group billing",explains="late-group"} 1"#;
+    assert!(ran.stdout.contains(labels) && ran.stderr.is_empty(), "{}", ran.page());
+}
+
+#[test]
+fn shortened_pages_name_every_late_group_and_every_group_without_members() {
+    let ids: Vec<String> =
+        (10..40).flat_map(|number| [format!("app-{number}"), format!("job-{number}")]).collect();
+    let operator = Operator::new(&ids.iter().map(String::as_str).collect::<Vec<_>>());
+    operator.run("context add prod -b ADDRESS --max-lag app-*=5m");
+
+    for line in ["doctor", "pulse", "pulse -o wide"] {
+        let page = operator.diagnose(line, 0, "30 alarms");
+        assert!(ids.iter().all(|id| page.contains(id)) && page.contains("--max-lag job-"), "{page}");
+        assert!(page.matches("WARNING  ").count() <= 4, "{page}");
+    }
+}
