@@ -400,9 +400,12 @@ impl TextMatcher {
             return found;
         }
 
-        let found = (self.column.value)(cluster, row)
-            .text()
-            .is_some_and(|text| contains_word(self.column, text, word));
+        let column = self.column;
+        // Without a fixed set of words, the synonyms cannot list every label.
+        let has_other_labels = !column.synonyms.is_empty() && column.words.is_none();
+        let label = if has_other_labels { (column.label)(cluster, row) } else { None };
+        let found = label.is_some_and(|label| contains(&label, word))
+            || (column.value)(cluster, row).text().is_some_and(|text| contains_word(column, text, word));
         self.last = order.map(|order| (order, found));
         found
     }

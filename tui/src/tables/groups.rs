@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_client::admin::TotalLag;
-use kr_health::{GroupSummary, GroupVerdict, Since};
+use kr_health::{Cause, CauseKind, GroupSummary, GroupVerdict, Since};
 use kr_monitor::snapshot::{Group, Time};
 use kr_monitor::state::age::DETAILS_CURRENT;
 use kr_monitor::state::lag::{CatchUp, Trend, catch_up, time_lag, trend};
@@ -59,7 +59,7 @@ const COLUMNS: &[Column] = &[
     })
     .labelled(|cluster_state, row| Some(status(cluster_state, &group_of(cluster_state, row)?.id)?.label()))
     .with_synonyms(&[("stopped", "dead !"), ("stopped", "dead")])
-    .about("verdict of `kr group explain`: caught up, working, slow, stuck, blocked, rebalancing or stopped"),
+    .about("an alarm such as late, or else caught up, working, slow, stuck, blocked, rebalancing or stopped"),
     Column::number("members", "MEMBERS", 7, |cluster_state, row| {
         let members = track(cluster_state, row).map(|track| track.latest.value.members.len());
         Field::maybe(
@@ -134,8 +134,8 @@ const COLUMNS: &[Column] = &[
 pub struct GroupStatus {
     /// Word in exports and filters.
     pub word: &'static str,
-    /// Verdict.
-    pub verdict: GroupVerdict,
+    /// Word on the screen: the alarm, or else the verdict.
+    name: &'static str,
     /// Severity.
     pub tone: Tone,
     /// Position in a sorted list; the worst status has the highest.
@@ -146,36 +146,74 @@ impl GroupStatus {
     /// Returns the label on the screen. Alarms have a mark, so that colour is not needed.
     pub fn label(self) -> String {
         let mark = if matches!(self.tone, Tone::Warn | Tone::Bad) { " !" } else { "" };
-        format!("{}{mark}", self.verdict.label())
+        format!("{}{mark}", self.name)
     }
 }
 
-/// Returns the verdict about a group, or `None` without a current report.
-pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
-    let verdict = match (cluster_state.stuck_rebalance(id), cluster_state.group_summary(id)) {
+/// Returns the alarms that lie in a group.
+pub fn alarms<'a>(cluster_state: &'a ClusterState, id: &'a str) -> impl Iterator<Item = &'a Cause> {
+    cluster_state
+        .alarms()
+        .iter()
+        .filter(move |cause| cause.kind.is_of_group() && cause.scope.groups.contains(id))
+}
+
+/// Returns the kind of a group's first alarm.
+fn alarm_kind(cluster_state: &ClusterState, id: &str) -> Option<CauseKind> {
+    // The summary saves a search through all alarms for each row.
+    let Some(summary) = cluster_state.group_summary(id) else {
+        return alarms(cluster_state, id).next().map(|cause| cause.kind);
+    };
+    summary.problems().find(|problem| problem.is_alarm).map(|problem| problem.kind)
+}
+
+fn verdict(cluster_state: &ClusterState, id: &str) -> Option<GroupVerdict> {
+    Some(match (cluster_state.stuck_rebalance(id), cluster_state.group_summary(id)) {
         (Some(_), _) => GroupVerdict::Stuck,
         (None, Some(summary)) => summary.verdict,
         (None, None) => cluster_state.group_track(id)?.report()?.verdict,
-    };
-    // Recordings of earlier releases have no summaries.
-    let is_note = cluster_state.group_summary(id).is_some_and(|summary| !summary.has_alarm());
+    })
+}
 
-    let (rank, word, tone) = match verdict {
-        GroupVerdict::Stuck | GroupVerdict::Blocked | GroupVerdict::Slow | GroupVerdict::Dead if is_note => {
-            (5, verdict.name(), Tone::Note)
-        }
-        GroupVerdict::Stuck => (9, "stuck !!", Tone::Bad),
-        GroupVerdict::Blocked => (8, "blocked !!", Tone::Bad),
-        GroupVerdict::Slow => (7, "slow !", Tone::Warn),
-        GroupVerdict::Dead => (6, "dead !", Tone::Warn),
-        GroupVerdict::Rebalancing => (5, verdict.name(), Tone::Note),
-        GroupVerdict::Unknown => (4, verdict.name(), Tone::Plain),
-        GroupVerdict::Measuring => (3, verdict.name(), Tone::Dim),
-        GroupVerdict::Working => (2, verdict.name(), Tone::Good),
-        GroupVerdict::CaughtUp => (1, verdict.name(), Tone::Good),
-        GroupVerdict::Empty => (0, verdict.name(), Tone::Dim),
+fn status_with_alarm(kind: CauseKind, verdict: GroupVerdict) -> GroupStatus {
+    let name = match kind {
+        CauseKind::LateGroup => "late",
+        CauseKind::LostRecords => "lost",
+        CauseKind::ExpiringRecords => "expiring",
+        // Recordings of earlier releases have other alarms.
+        _ => verdict.label(),
     };
-    Some(GroupStatus { word, verdict, tone, rank })
+    let (rank, word) = match verdict {
+        GroupVerdict::Stuck => (10, "stuck !!"),
+        GroupVerdict::Blocked => (9, "blocked !!"),
+        GroupVerdict::Slow => (8, "slow !"),
+        GroupVerdict::Dead => (7, "dead !"),
+        _ => (6, verdict.name()),
+    };
+    GroupStatus { word, name, tone: Tone::Warn, rank }
+}
+
+/// Returns the status of a group, or `None` without an alarm or a current report.
+pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
+    let verdict = verdict(cluster_state, id);
+    if let Some(kind) = alarm_kind(cluster_state, id) {
+        return Some(status_with_alarm(kind, verdict.unwrap_or(GroupVerdict::Unknown)));
+    }
+
+    let verdict = verdict?;
+    let (rank, tone) = match verdict {
+        GroupVerdict::Stuck
+        | GroupVerdict::Blocked
+        | GroupVerdict::Slow
+        | GroupVerdict::Dead
+        | GroupVerdict::Rebalancing => (5, Tone::Note),
+        GroupVerdict::Unknown => (4, Tone::Plain),
+        GroupVerdict::Measuring => (3, Tone::Dim),
+        GroupVerdict::Working => (2, Tone::Good),
+        GroupVerdict::CaughtUp => (1, Tone::Good),
+        GroupVerdict::Empty => (0, Tone::Dim),
+    };
+    Some(GroupStatus { word: verdict.name(), name: verdict.label(), tone, rank })
 }
 
 /// Returns the tone of a state that a coordinator reports. Only the status says whether a stable group is healthy.

@@ -242,9 +242,11 @@ impl GroupPage<'_> {
         }
 
         // If the cluster blocks the group, the findings are left out, because they would blame the members.
+        let alarms: Vec<_> = groups::alarms(cluster, self.id).collect();
         if let Some(cause) = cluster.causes().iter().find(|cause| cause.blocks(self.id)) {
-            add("the cause is in the cluster, not in the members".to_owned(), Tone::Bad);
+            add("the cause is in the cluster, not in the members".to_owned(), Tone::from(cause.severity));
             lines.extend(causes::lines(self.model, cause, width));
+            lines.extend(alarms.iter().flat_map(|alarm| wrap(causes::title(theme, alarm), width, 2)));
             return lines;
         }
 
@@ -253,17 +255,21 @@ impl GroupPage<'_> {
         let stuck = if is_reported_stuck { None } else { cluster.stuck_rebalance(self.id) };
         let has_findings = stuck.is_some() || report.is_some_and(|report| !report.findings.is_empty());
         if let Some(stuck) = stuck {
-            add(format!("the rebalance is stuck: {}", stuck.describe()), Tone::Bad);
+            add(format!("note: the rebalance is stuck: {}", stuck.describe()), Tone::Note);
         }
 
         if let Some((reason, tone)) = self.why_no_verdict() {
             add(reason, tone);
-        } else if !has_findings {
+        } else if !has_findings && alarms.is_empty() {
             let (verdict, tone) = self.verdict_without_findings();
             add(verdict.to_owned(), tone);
         }
 
         let findings = report.iter().flat_map(|report| &report.findings);
+        // An alarm can last longer than its finding.
+        if findings.clone().filter(|finding| finding.is_problem).count() < alarms.len() {
+            lines.extend(alarms.iter().flat_map(|alarm| causes::lines(self.model, alarm, width)));
+        }
         lines.extend(findings.flat_map(|finding| self.finding(finding, width)));
 
         let is_estimated = self.track.unread_since().is_some_and(|since| !since.is_exact);
@@ -289,27 +295,17 @@ impl GroupPage<'_> {
         let is_outdated = self.model.cluster_state().group_age(self.id).is_some();
         if is_outdated {
             ("no problems were found at that time", Tone::Dim)
-        } else if self.has_expectations() && self.has_alarm() {
-            ("it is further behind than allowed", Tone::Warn)
         } else {
             ("no problems found", Tone::Good)
         }
     }
 
-    fn has_alarm(&self) -> bool {
-        self.model.cluster_state().alarms().iter().any(|cause| cause.scope.groups.contains(self.id))
-    }
-
-    fn has_expectations(&self) -> bool {
-        self.model.cluster_state().unrecorded.expectations.describe_group(self.id).is_some()
-    }
-
     fn finding(&self, finding: &ReportedFinding, width: u16) -> Vec<Line<'static>> {
         let theme = self.theme;
-        let is_expected = self.has_expectations() && !self.has_alarm();
-        let title = match finding.is_problem && !is_expected {
+        let has_alarm = groups::alarms(self.model.cluster_state(), self.id).next().is_some();
+        let title = match finding.is_problem && has_alarm {
             true => theme.span(format!("{}{TIE}!", finding.what), Tone::Warn),
-            false => theme.span(&*finding.what, Tone::Note),
+            false => theme.span(format!("note: {}", finding.what), Tone::Note),
         };
         let mut lines = wrap(title, width, 2);
         lines.extend(

@@ -27,6 +27,8 @@ struct Watch {
     group_type: GroupType,
     /// Lag of each partition according to the broker, as for share groups.
     counted: Option<i64>,
+    /// True if the screen also gets summaries, which old recordings lack.
+    has_summaries: bool,
     /// Reports that were sent to the screen.
     reports: Vec<Msg>,
 }
@@ -53,6 +55,7 @@ impl Watch {
             history: GroupHistory::default(),
             group_type: GroupType::Classic,
             counted: None,
+            has_summaries: false,
             reports: Vec::new(),
         }
     }
@@ -88,7 +91,13 @@ impl Watch {
             GroupDescription { id, state, group_type: self.group_type, members, ..Default::default() };
         let positions = (0..).zip(committed).map(position).collect();
         let seen = self.history.observe(at.0, group, positions);
-        let reports = vec![report(self.history.add(seen, &Default::default()))];
+        let case = self.history.add(seen, &Arc::default());
+        if self.has_summaries {
+            let summaries = vec![self.history.summarize(&case)];
+            self.observe(Observation::GroupSummaries(ObservedValue::new(summaries, at, Source::Groups)));
+        }
+
+        let reports = vec![report(case)];
         let seen = Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups));
         self.reports.push(Msg::Cluster(ClusterUpdate::Observed(seen.clone())));
         self.observe(seen);
@@ -169,14 +178,14 @@ fn explanation_names_the_member_that_does_not_commit() {
     let mut watch = Watch::new(80, 24);
     watch.freeze();
     watch.robot.press("6");
-    watch.expect_line("billing", "stuck !");
+    watch.expect_line("billing", "stuck 2");
     watch.robot.press("e").expect("no progress").expect("rising").expect("kr group explain billing");
     watch.expect_line("orders-0", "frozen-pod !");
     assert!(!watch.line("orders-1").contains('!'));
 }
 
 #[test]
-fn stuck_rebalance_is_an_alarm_exactly_while_the_explanation_reports_it() {
+fn stuck_rebalance_is_a_note_exactly_while_the_explanation_reports_it() {
     let mut watch = Watch::new(200, 50);
     watch.freeze();
     let waiting = || ["frozen-pod", "healthy-pod", "new-pod"].map(|name| member(name, &[])).to_vec();
@@ -184,7 +193,8 @@ fn stuck_rebalance_is_an_alarm_exactly_while_the_explanation_reports_it() {
     watch.robot.press("6 e").expect("rebalance in progress");
     assert!(!watch.robot.text().contains("stuck"));
     watch.poll(45, "PreparingRebalance", waiting(), &[0, 33]);
-    watch.robot.expect("stuck rebalance of group billing").expect("frozen-pod at /10.0.0.1 stopped first");
+    watch.robot.press("A").expect("note: stuck rebalance of group billing");
+    watch.robot.press("esc").expect("frozen-pod at /10.0.0.1 stopped first");
     watch.expect_line("orders-1", "healthy-pod (former)");
     let state = "PreparingRebalance".to_owned();
     let found = vec![StuckRebalance { group: "billing".to_owned(), state, waits_for: Vec::new() }];
@@ -198,13 +208,35 @@ fn stuck_rebalance_is_an_alarm_exactly_while_the_explanation_reports_it() {
 }
 
 #[test]
-fn group_without_progress_is_an_alarm_after_two_minutes() {
-    let mut watch = Watch::new(200, 50);
-    for second in (0..=125).step_by(5) {
-        assert!(!watch.robot.text().contains("no progress in group billing"), "{second}");
-        watch.poll(second, "Stable", vec![member("frozen-pod", &[0])], &[second.min(2)]);
+fn stuck_group_is_a_note_on_every_page_until_it_is_late() {
+    let mut watch = Watch { has_summaries: true, ..Watch::new(200, 50) };
+    let poll = |watch: &mut Watch, second| watch.poll(second, "Stable", vec![member("pod", &[0])], &[0]);
+
+    (0..=715).step_by(5).for_each(|second| poll(&mut watch, second));
+    for keys in ["1", "6", "e"] {
+        let text = watch.robot.press(keys).expect("stuck").text();
+        assert!(!text.contains("stuck !") && !text.contains("late !"), "{text}");
     }
-    watch.robot.expect("no progress in group billing");
+    watch.robot.expect("note: 1 partition");
+
+    (720..=740).step_by(5).for_each(|second| poll(&mut watch, second));
+    watch.robot.expect("late !").expect("longer than the limit !").expect("note: 1 partition");
+    watch.robot.press("1").expect("group billing is late").expect("late !");
+    watch.robot.press("6 / l a t e enter").expect("late !");
+}
+
+#[test]
+fn advice_to_edit_a_context_does_not_get_the_options_of_the_screen() {
+    let mut watch = Watch::new(200, 50);
+    watch.robot.model.settings.cli_options = "-c prod -b tunnel:9092".to_owned();
+    for second in (0..=60).step_by(5) {
+        watch.poll(second, "Empty", Vec::new(), &[0]);
+    }
+
+    let text = watch.robot.press("6 e").expect("--max-lag").text();
+    let (before, _) = text.split_once("context edit").unwrap();
+    let (earlier_advice, options) = before.rsplit_once("`kr").unwrap();
+    assert!(earlier_advice.contains("tunnel") && !options.contains("tunnel"), "{text}");
 }
 
 #[test]
@@ -266,7 +298,7 @@ fn old_lag_has_its_age_on_every_page_and_in_the_past() {
     watch.list(254, "Stable");
     for page in ["1", "6"] {
         watch.robot.press(page).expect("300 (3m 44s old)");
-        assert!(!watch.robot.text().contains("stuck !"));
+        assert!(!watch.robot.text().contains("stuck"));
     }
     let why = UnknownReason::Unreachable("its coordinator does not answer".into());
     let undescribed = ObservedValue::new(vec![("billing".into(), why)], time(254), Source::Groups);

@@ -28,7 +28,7 @@ pub struct GroupReport {
 /// Stored form of a [`kr_health::GroupFinding`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportedFinding {
-    /// True if the group is not consuming as it should.
+    /// True for an alarm. In recordings of earlier releases, true for any problem.
     pub is_problem: bool,
     /// Title.
     pub what: String,
