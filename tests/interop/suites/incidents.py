@@ -156,12 +156,12 @@ def forgotten_group(stage):
 
 
 def partition_left_behind(stage):
-    """Resets stand in for the commits of consumers that crash on a record of jobs-1."""
+    """The member keeps up with jobs-0, and commits nothing more in jobs-1."""
     stage.topic("jobs", "1:2:3,2:3:1")
-    stage.kr("produce", "jobs", "-p", 1, "-T", "-5m", stdin=b"record\n" * 50)
-    stage.kr("group", "reset", "billing", "--topic", "jobs", "--to", "earliest", "--yes")
+    stage.kr("produce", "jobs", "-p", 1, "-T", "-1h", stdin=b"record\n" * 50)
+    member = stage.member(partitions=2).commit(0)
     stage.write("jobs")
-    stage.repeat(lambda: stage.kr("group", "reset", "billing", "--topic", "jobs:0", "--to", "latest", "--yes"), 3)
+    stage.repeat(lambda: member.commit(stage.written["jobs"], only=[0]), 3)
 
 
 def low_quota(stage):
@@ -184,7 +184,16 @@ def stuck_rebalance(stage):
 
 
 def rebalance_loop(stage):
+    stuck_group(stage).leave()
+    keep_rebalancing(stage)
+
+
+def loop_without_lag(stage):
     stage.topic("jobs")
+    keep_rebalancing(stage)
+
+
+def keep_rebalancing(stage):
     stage.repeat(stage.member(client="healthy").heartbeat, 2)
     stage.repeat(lambda: stage.member(client="crashing").leave(), 0)
 
@@ -218,7 +227,7 @@ def hanging_transaction(stage):
 
 def dead_producer(stage):
     stage.topic("jobs")
-    open_transaction(stage, is_registered=True, age=300)
+    open_transaction(stage, is_registered=True, age=750)
     stage.member().commit(0)
 
 
@@ -237,7 +246,10 @@ def offline_partition(stage):
 
 
 def rebalance_without_quorum(stage):
-    stuck_rebalance(stage)
+    """The group has no lag, because that could be measured only if the leader of `jobs` happens to survive."""
+    stage.topic("jobs")
+    stage.member().commit(0)
+    stage.repeat(stage.member, 0)
     described = json.loads(stage.kr("group", "describe", "billing", "-o", "json").stdout)["items"][0]
     stage.fail("kill", *{1, 2, 3} - {described["coordinator"]})
 

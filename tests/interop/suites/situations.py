@@ -38,8 +38,8 @@ def healthy(stage, seconds, apache=ONE, needs_kraft=False):
     return Situation(stage, [], apache=apache, seconds=seconds, needs_kraft=needs_kraft)
 
 
-def of_group(stage, title):
-    return Situation(stage, [title], "billing", ONE)
+def of_group(stage, *titles):
+    return Situation(stage, list(titles), "billing", ONE)
 
 
 def fail(*words):
@@ -53,9 +53,9 @@ def both(*steps):
 DOWN = "broker 3 is down"
 DISK = "a disk of broker 2 has failed"
 LOST = "the quorum is lost: controllers"
-STUCK = "no progress in group billing"
-SLOW = "group billing is too slow"
-LOOP = "group billing is in a rebalance loop"
+LATE = "group billing is late"
+STUCK = f"{LATE}: it makes no progress"
+LOOP = f"{LATE}: it is in a rebalance loop"
 UNCLEAN = "unclean leader election of cache-0"
 THROTTLE = "a replication throttle holds"
 
@@ -85,20 +85,20 @@ SITUATIONS = {
     # Groups and transactions.
     "no_offsets_topic": Situation(both(), ["no consumer group can"], "new", dev=("-n1", "--set=offsets.topic.replication.factor=3")),
     "hanging_transaction": Situation(
-        staged.hanging_transaction, ["hanging transaction in jobs-0"], "billing", ONE,
-        causes_on_kafka_2=["an open .* may hang in jobs-0"],
+        staged.hanging_transaction, ["hanging transaction in jobs-0", LATE], "billing", ONE,
+        causes_on_kafka_2=["an open .* may hang in jobs-0", LATE],
     ),  # fmt: skip
-    "dead_producer": of_group(staged.dead_producer, "group billing waits for an open transaction"),
+    "dead_producer": of_group(staged.dead_producer, f"{LATE}: it waits for an open transaction"),
     "one_stuck_group_of_many": of_group(staged.one_stuck_group_of_many, STUCK),
-    "partition_left_behind": of_group(staged.partition_left_behind, f"{STUCK}: it leaves jobs-1"),
-    "added_partition": of_group(staged.added_partition, f"{STUCK}: nobody reads 1 partition"),
-    "quota": of_group(staged.low_quota, f"{STUCK}: a quota"),
-    "slow_group": of_group(staged.slow_group, SLOW),
-    "hot_partition": of_group(staged.hot_partition, f"{SLOW}: jobs-0 gets"),
-    "idle_members": of_group(staged.idle_members, f"{SLOW}: too few partitions"),
-    "expiring_records": of_group(staged.expiring_records, "group billing is about to lose"),
-    "lost_records": of_group(staged.lost_records, "group billing has lost records"),
-    "stuck_rebalance": of_group(staged.stuck_rebalance, "stuck rebalance of group billing"),
+    "partition_left_behind": of_group(staged.partition_left_behind, f"{LATE}: it leaves jobs-1"),
+    "added_partition": of_group(staged.added_partition, f"{LATE}: nobody reads 1 partition"),
+    "quota": of_group(staged.low_quota, f"{LATE}: a quota"),
+    "slow_group": of_group(staged.slow_group, f"{LATE}: it is too slow"),
+    "hot_partition": of_group(staged.hot_partition, f"{LATE}: jobs-0 gets"),
+    "idle_members": of_group(staged.idle_members, f"{LATE}: too few partitions"),
+    "expiring_records": of_group(staged.expiring_records, LATE, "group billing is about to lose"),
+    "lost_records": of_group(staged.lost_records, LATE, "group billing has lost records"),
+    "stuck_rebalance": of_group(staged.stuck_rebalance, f"{LATE}: its rebalance is stuck"),
     "rebalance_loop": of_group(staged.rebalance_loop, LOOP),
     "slow_polls": of_group(staged.slow_polls, LOOP),
     # Several things at once.
@@ -112,6 +112,7 @@ SITUATIONS = {
     "healthy_three_brokers": healthy(both(), 5, THREE),
     "healthy_groups_of_ten_kinds": healthy(staged.busy_groups, 140),
     "healthy_forgotten_group": healthy(staged.forgotten_group, 15),
+    "healthy_loop_without_lag": healthy(staged.loop_without_lag, 30),
     "healthy_rare_commits": healthy(staged.rare_commits, 30),
     "healthy_aborted_records": healthy(staged.aborted_records, 30),
     "healthy_deployment": healthy(staged.deployment, 35),

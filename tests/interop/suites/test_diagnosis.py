@@ -30,10 +30,7 @@ SETTINGS = {
     "group.initial.rebalance.delay.ms": 0,
 }
 # Finding of `kr group explain` for the causes that lie in a group.
-GROUP_FINDINGS = {
-    "stuck-group": "stuck|unassigned", "slow-group": "slow", "expiring-records": "expiring",
-    "lost-records": "out-of-range", "stuck-rebalance": "rebalancing", "blocked-group": "blocked",
-}  # fmt: skip
+GROUP_FINDINGS = {"late-group": "late", "expiring-records": "expiring", "lost-records": "out-of-range"}
 
 
 def apache_cluster(**options):
@@ -72,7 +69,8 @@ def check_incident(test, views, incident):
         explained = views.document("group", "explain", "billing")
         test.assertEqual([], explained["errors"])
         findings = explained["items"][0]["findings"]
-        test.assertIn(findings[0]["id"], GROUP_FINDINGS.get(kinds[0], kinds[0]).split("|"), findings)
+        alarms = [finding["id"] for finding in findings if finding["alarm"]]
+        test.assertCountEqual([GROUP_FINDINGS.get(kind, kind) for kind in kinds], alarms, findings)
     elif "-" in incident.name:
         evidence = views.document("partition", "explain", incident.name)["items"][0]["evidence"]
         test.assertRegex(evidence[0]["finding"], incident.causes[0])
@@ -127,7 +125,7 @@ class OnDev(unittest.TestCase):
         alerts = lambda: fetch(f"http://{address}/api/v1/alerts")
         until("a rule fires", lambda: server.running() and "firing" in alerts(), 240, alerts, poll=1)
         labels = [alert["labels"] for alert in json.loads(alerts())["data"]["alerts"]]
-        self.assertIn(("stuck-group", f"group {odd}"), [(found.get("cause"), found.get("target")) for found in labels])
+        self.assertIn(("late-group", f"group {odd}"), [(found.get("cause"), found.get("target")) for found in labels])
         self.assertIn(odd, [found.get("group") for found in labels])
         run(["promtool", "check", "metrics"], stdin=fetch(views.url).encode())
 
@@ -136,7 +134,7 @@ class OnDev(unittest.TestCase):
             answer = json.loads(fetch(f"http://{address}/api/v1/query?{query}"))
             self.assertTrue(answer["data"]["result"], panel["title"])
 
-    def test_service_that_dies_is_an_alarm_where_it_was_seen_working(self):
+    def test_group_that_stops_after_a_short_run_is_a_note_in_every_view(self):
         cluster = self.enterContext(dev_cluster())
         stage = incidents.Stage(cluster, self)
         stage.topic("jobs")
@@ -148,8 +146,9 @@ class OnDev(unittest.TestCase):
         member.leave()
         stage.kr("produce", "jobs", "-T", "-1h", stdin=b"record\n")
         stage.write("jobs")
-        until("the exporter has an alarm", lambda: views.of_exporter() == ["stopped-group"], 200, views.of_exporter, poll=1)
-        until("the screen has it", lambda: "group billing has stopped" in "".join(views.of_screen()), 60, views.screen, poll=1)
+        until("the exporter has a note", lambda: 'cause="stopped-group",severity="info"' in fetch(views.url), 200, poll=1)
+        until("the screen has it", lambda: "note: group billing has no members" in views.screen(), 60, views.screen, poll=1)
+        self.assertEqual(([], []), (views.of_screen(), views.of_exporter()))
         first = views.document("explain")["items"][0]
         self.assertEqual(("stopped-group", "info"), (first["cause"], first["severity"]))
 

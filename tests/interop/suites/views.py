@@ -61,11 +61,11 @@ class Views:
         return re.findall(r"^\| (\S.*?) ! *[|#]$", self.screen(), re.MULTILINE)
 
     def of_exporter(self):
-        return re.findall(r'cause="([^"]*)",severity="(?:error|warning)"', fetch(self.url))
+        return re.findall(r'cause="([^"]*)",severity="(?:error|warning)"(?!.*,explains=)', fetch(self.url))
 
     def of_commands(self, *name):
         """Returns the alarms of `kr doctor`, `kr pulse` and `kr explain`."""
         with concurrent.futures.ThreadPoolExecutor() as pool:
             doctor, pulse, explain = pool.map(lambda words: self.document(*words), (["doctor"], ["pulse"], ["explain", *name]))
         found = (doctor["summary"]["causes"], pulse["items"][0]["causes"], explain["items"])
-        return [[cause for cause in causes if cause["severity"] != "info"] for causes in found]
+        return [[cause for cause in causes if cause["severity"] != "info" and not cause["explains"]] for causes in found]
