@@ -1,8 +1,6 @@
-//! Tests of the diagnosis of failed nodes, and of `kr pulse --listen`. The interop suite `diagnosis` has more incidents.
+//! Tests of the diagnosis of failed nodes. The interop suite `diagnosis` has more incidents.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::process::{Child, Stdio};
+use std::process::Child;
 use std::time::Duration;
 
 use super::{User, text, within, words};
@@ -15,7 +13,7 @@ pub(super) fn until_printed(user: &User, line: &str, wanted: &str) -> String {
     })
 }
 
-fn until(wanted: &str, read: impl Fn() -> String) -> String {
+pub(super) fn until(wanted: &str, read: impl Fn() -> String) -> String {
     let mut seen = String::new();
     let has_it = within(Duration::from_secs(180), || {
         std::thread::sleep(Duration::from_millis(200));
@@ -80,30 +78,4 @@ impl Drop for Background {
     fn drop(&mut self) {
         let _ = (self.0.kill(), self.0.wait());
     }
-}
-
-#[test]
-fn exporter_serves_the_lag_of_groups_until_the_cluster_is_down() {
-    let user = User::new();
-    user.done(&words(&format!("dev up -d --port {} -n 1 --topic orders:1", super::lasting_port())));
-    user.produce("orders", 0..7);
-    user.done(&words("group create a\"b --topic orders --to earliest"));
-    let mut exporter =
-        Background(user.command(&words("pulse --listen 0")).stderr(Stdio::piped()).spawn().unwrap());
-    let mut lines = BufReader::new(exporter.0.stderr.take().unwrap()).lines().map(Result::unwrap);
-    let address =
-        lines.find_map(|line| Some(line.split('/').nth(2)?.to_owned())).expect("it prints its address");
-    assert!(address.starts_with("127.0.0.1:"), "{address}");
-    let get = |path: &str| {
-        let (mut stream, mut response) = (TcpStream::connect(&address).unwrap(), String::new());
-        write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
-        stream.read_to_string(&mut response).unwrap();
-        response
-    };
-    until("group=\"a\\\"b\",topic=\"orders\"} 7\n", || get("/metrics"));
-    assert!(get("/").contains("404"));
-    assert!(user.fails(&["pulse", "--listen", &address]).1.contains("cannot listen"));
-    user.done(&words("dev down"));
-    let down = until("cause=\"no-answer\"", || get("/metrics"));
-    assert!(!down.contains("kr_group_lag") && !down.contains("offline_partitions"), "{down}");
 }

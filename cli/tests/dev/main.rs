@@ -8,6 +8,7 @@ mod copy;
 mod denials;
 mod diagnosis;
 mod documents;
+mod exporter;
 mod fault_rules;
 mod faults;
 mod fixture;

@@ -68,8 +68,9 @@ fn has_no_controller(state: &ClusterState) -> bool {
 }
 
 fn has_all_groups(state: &ClusterState) -> bool {
-    let is_listed = state.groups.as_ref().is_some_and(|seen| seen.value.1.is_empty());
-    is_listed && state.diagnosis.hidden.groups.is_none() && state.unmeasured_groups() == 0
+    state.is_group_list_complete()
+        && state.diagnosis.hidden.groups.is_none()
+        && state.unmeasured_groups() == 0
 }
 
 /// Returns the lag of all measured groups, under the names that `kr group lag` uses.
@@ -118,7 +119,21 @@ pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
     metrics
         .gauge("age_seconds", "Age of the oldest measurement of a group.")
         .sample(&[], oldest.map(|at_ms| seconds_between(at_ms, state.now.0)));
+    add_missing_groups(&mut metrics, state);
     metrics
+}
+
+/// Adds the gauges that tell a group which cannot be read from a deleted one.
+fn add_missing_groups(metrics: &mut Metrics, state: &ClusterState) {
+    metrics
+        .gauge("list_complete", "1 if all coordinators have listed their groups.")
+        .sample(&[], Some(u8::from(state.is_group_list_complete())));
+
+    let mut unmeasured = metrics.gauge("unmeasured", "1 if the group has no current measurement.");
+    let listed = state.groups.iter().flat_map(|seen| &seen.value.0);
+    for group in listed.filter(|group| state.group_summary(&group.id).is_none()) {
+        unmeasured.sample(&[("group", &group.id)], Some(1));
+    }
 }
 
 /// Adds a sample for each cause.

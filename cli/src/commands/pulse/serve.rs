@@ -127,7 +127,7 @@ impl Exporter {
 
     /// Advances the state to the current time, and returns the body of `/metrics`.
     ///
-    /// While the cluster does not answer, its last values are left out, and only the cause is reported.
+    /// While the cluster does not answer, its last values are left out. Only the cause and the alarms of groups remain.
     fn text(&self) -> String {
         let mut state = self.state();
         state.tick(system_time());
@@ -147,8 +147,11 @@ impl Exporter {
         };
         let connection_facts =
             Facts { no_answer, is_login_failed: state.unrecorded.advice.is_login, ..Facts::unread() };
-        let causes: Vec<_> = diagnose(&connection_facts).iter().map(CauseRow::from).collect();
-        metrics::add_causes(&mut all, &causes);
+        if !is_up {
+            let mut causes = diagnose(&connection_facts);
+            causes.extend(state.alarms().iter().filter(|alarm| alarm.kind.is_of_group()).cloned());
+            metrics::add_causes(&mut all, &CauseRow::from_causes(&causes));
+        }
 
         all.require(is_up);
         all.gauge("up", "1 if the cluster answers.").sample(&[], Some(u8::from(is_up)));
