@@ -417,20 +417,15 @@ fn wanted_by_group(observation: usize, seen: &GroupObservation) -> Vec<WantedRec
     let mut wanted = Vec::new();
     for (partition, position) in lagging {
         let Some(times) = seen.times.partitions.get(partition) else { continue };
-        let is_already_read = times.next.is_some();
-        if is_already_read || position.log.end.is_none() {
+        if !times.needs_next_record(seen.at_ms) || position.log.end.is_none() {
             continue;
         }
         let Some(offset) = position.next_offset() else { continue };
 
-        // Unless the partition is stalled, the record would only tell the age of the lag.
         let is_stalled = times.committed.at_ms < seen.at_ms;
-        let is_age_known = times.unread.is_some_and(|unread| unread.is_exact);
-        if is_stalled || !is_age_known {
-            let may_be_markers = is_stalled && position.lag() <= Some(MARKERS_MAX);
-            let partition = partition.clone();
-            wanted.push(WantedRecord { observation, partition, offset, is_stalled, may_be_markers });
-        }
+        let may_be_markers = is_stalled && position.lag() <= Some(MARKERS_MAX);
+        let partition = partition.clone();
+        wanted.push(WantedRecord { observation, partition, offset, is_stalled, may_be_markers });
     }
 
     // A partition with neither a member nor a committed offset counts as stalled.

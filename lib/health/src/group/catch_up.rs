@@ -47,7 +47,7 @@ impl CatchUp {
         let is_established = change.is_late && self.watched_ms > NEW_LOW_WITHIN_MS;
         let margin_ms = if is_established { RECOVERY_MS } else { change.commit_interval_ms };
         let margin = self.written.saturating_mul(margin_ms) / self.watched_ms.max(1);
-        if self.above_low < -margin {
+        if change.read > change.written && self.above_low < -margin {
             self.above_low = 0;
             self.low_ms = Some(self.watched_ms);
         }

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::expectations::Expectations;
 
-/// Time without observations after which earlier ones say nothing about the present. In a large cluster, the turns of a
+/// Time without observations after which earlier ones say nothing about the members. In a large cluster, the turns of a
 /// group can be minutes apart.
 const GAP_MS: i64 = 600_000;
 
@@ -57,10 +57,9 @@ impl GroupHistory {
         !self.alarms.is_empty() || self.times.membership.has_run_long()
     }
 
-    /// Returns the observation that precedes one at this time, unless it is too old to continue from.
+    /// Returns the observation that precedes one at this time, unless the clock was set back.
     fn before(&self, at_ms: i64) -> Option<GroupObservation> {
-        let latest =
-            self.latest.as_ref().filter(|latest| (0..GAP_MS).contains(&(at_ms - latest.at_ms)))?.unpack();
+        let latest = self.latest.as_ref().filter(|latest| latest.at_ms <= at_ms)?.unpack();
         let partitions =
             latest.positions.keys().cloned().zip(self.partition_times.as_ref()?.unpack()).collect_map();
         Some(GroupObservation { times: GroupTimes { partitions, ..self.times.clone() }, ..latest })
@@ -69,10 +68,24 @@ impl GroupHistory {
     /// Returns an observation whose times continue those of the previous one. Pass it to [`Self::add`].
     pub fn observe(&mut self, at_ms: i64, group: GroupDescription, positions: Positions) -> GroupObservation {
         let previous = self.before(at_ms);
-        let mut seen = GroupObservation::new(at_ms, group, positions, previous.as_ref());
-        if previous.is_none() {
-            seen.times.membership.resume(self.times.membership);
-            *self = Self { alarms: std::mem::take(&mut self.alarms), ..Self::default() };
+        let recent = previous.as_ref().filter(|previous| at_ms - previous.at_ms < GAP_MS);
+        let mut seen = GroupObservation::new(at_ms, group, positions, recent);
+        if recent.is_some() {
+            return seen;
+        }
+
+        seen.times.membership.resume(self.times.membership);
+        match previous {
+            // Records keep waiting during a gap, so their arrivals and the course of the backlog still count.
+            Some(previous) => {
+                let continued = GroupTimes::of(&seen, Some(&previous)).partitions.into_values();
+                for (times, continued) in seen.times.partitions.values_mut().zip(continued) {
+                    times.arrivals = continued.arrivals;
+                    times.unread = continued.unread;
+                }
+                self.checkpoints.clear();
+            }
+            None => *self = Self { alarms: std::mem::take(&mut self.alarms), ..Self::default() },
         }
         seen
     }

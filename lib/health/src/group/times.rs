@@ -17,6 +17,9 @@ use kr_client::admin::{GroupMember, Position, RecordTime, TopicPartition};
 /// Time after which a denied read of records is tried again. Brokers log every denial.
 const DENIED_FOR_MS: i64 = 300_000;
 
+/// Wait that is too short to reach a usual limit.
+const SHORT_WAIT_MS: i64 = 45_000;
+
 /// Start of a condition. Recordings of the screen store it, so its fields must not change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Since {
@@ -115,6 +118,15 @@ impl PartitionTimes {
     /// Returns true if the timestamp of the oldest unread record was read.
     pub(crate) fn has_timestamp(&self) -> bool {
         matches!(self.next, Some(NextRecord::Found(RecordTime { timestamp_ms: Some(_), .. })))
+    }
+
+    /// Returns true if the first unread record is worth reading. An estimate is enough only for a short wait after a commit:
+    /// it can be a minute off, and it takes a marker for a record.
+    pub fn needs_next_record(&self, now_ms: i64) -> bool {
+        let is_stalled = self.committed.at_ms < now_ms;
+        let is_short =
+            self.unread.is_some_and(|since| since.is_exact && now_ms - since.at_ms < SHORT_WAIT_MS);
+        self.next.is_none() && (is_stalled || !is_short)
     }
 
     /// Stores the first unread record. Its timestamp dates it, unless it was seen to arrive at another time.

@@ -46,7 +46,14 @@ pub(crate) fn alarm(case: &GroupEvidence) -> Option<LateAlarm> {
     let seen = &case.second;
     let earlier = case.earlier_alarms.late.as_ref();
     let limit = limit(case)?;
-    if limit == Limit::WithMembers {
+    let was_late = earlier.iter().flat_map(|earlier| &earlier.partitions);
+
+    // Progress in other partitions says nothing about a late one that cannot be read.
+    let is_unreadable = was_late
+        .clone()
+        .filter_map(|partition| seen.positions.get(partition))
+        .any(|position| position.log.end.is_none());
+    if limit == Limit::WithMembers && !is_unreadable {
         let is_catching_up = case.catch_up.is_some_and(CatchUp::is_catching_up);
         if is_catching_up || (earlier.is_none() && case.may_yet_catch_up()) {
             return None;
@@ -54,7 +61,6 @@ pub(crate) fn alarm(case: &GroupEvidence) -> Option<LateAlarm> {
     }
 
     let mut partitions: Vec<TopicPartition> = waiting_longer_than(case, limit.ms()).cloned().collect();
-    let was_late = earlier.iter().flat_map(|earlier| &earlier.partitions);
     partitions.extend(was_late.filter(|partition| is_wait_unknown(seen, partition, limit)).cloned());
     partitions.sort_by_cached_key(|partition| (Reverse(waited_ms(seen, partition)), partition.clone()));
     partitions.dedup();
