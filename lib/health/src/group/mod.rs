@@ -14,6 +14,8 @@ pub(crate) mod catch_up;
 mod churn;
 mod evidence;
 pub(crate) mod finding;
+#[cfg(test)]
+mod generated;
 mod history;
 mod membership;
 mod packed;
