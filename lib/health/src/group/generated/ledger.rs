@@ -166,8 +166,11 @@ impl Ledger {
             if !workload.has_leader(partition) {
                 readings.overdue_since = None;
             }
-            // After an interruption, the first fall is a low.
-            if !workload.has_leader(partition) || workload.member.is_none() {
+            // In a new backlog, and after an interruption, the first fall is a low.
+            if !readings.is_near_default_limit()
+                || !workload.has_leader(partition)
+                || workload.member.is_none()
+            {
                 readings.backlog_after_fall = None;
             }
             if may_be_low && readings.is_near_default_limit() {
