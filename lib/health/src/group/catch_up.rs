@@ -13,6 +13,9 @@ const WATCHED_MAX_MS: i64 = 30_000;
 /// Writes by which a backlog must fall to end an established alarm. A constant backlog varies by less.
 const RECOVERY_MS: i64 = 75_000;
 
+/// Shortest time from which a rate of writes is derived, so that one batch does not count as a high rate.
+const RATE_SPAN_MIN_MS: i64 = 30_000;
+
 /// Change of a backlog between two observations.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct BacklogChange {
@@ -46,7 +49,12 @@ impl CatchUp {
 
         let is_established = change.is_late && self.watched_ms > NEW_LOW_WITHIN_MS;
         let margin_ms = if is_established { RECOVERY_MS } else { change.commit_interval_ms };
-        let margin = self.written.saturating_mul(margin_ms) / self.watched_ms.max(1);
+        let mut margin = self.written.saturating_mul(margin_ms) / self.watched_ms.max(1);
+        if is_established {
+            // The average rate is too low if a busy partition has just become part of the backlog.
+            margin = margin
+                .max(change.written.saturating_mul(margin_ms) / change.elapsed_ms.max(RATE_SPAN_MIN_MS));
+        }
         if change.read > change.written && self.above_low < -margin {
             self.above_low = 0;
             self.low_ms = Some(self.watched_ms);

@@ -19,7 +19,7 @@ use crate::{CauseKind, CheckId, Facts, Subject, Target, causes_of, checks, diagn
 const USUAL_SEEDS: Range<u64> = 0..20;
 
 /// Seeds with rare situations: a long gap between polls, a commit next to the limit, and an outage during a recovery.
-const RARE_SEEDS: [u64; 9] = [39, 73, 133, 144, 151, 182, 186, 356, 399];
+const RARE_SEEDS: [u64; 10] = [39, 73, 133, 144, 151, 182, 186, 356, 399, 820];
 
 /// Time for which each workload is watched.
 const WATCHED: i64 = 45 * MINUTE;
