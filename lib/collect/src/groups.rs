@@ -362,7 +362,7 @@ fn why_unreadable(partition: &TopicPartition, topics: &Result<Topics, Error>) ->
     match topics.get(&*partition.topic)? {
         Ok(topic) => {
             let leader = topic.partition(partition.partition)?.leader?;
-            Some(format!("its leader, broker {leader}, does not answer"))
+            Some(format!("its leader, broker {leader}, has not reported the end offset"))
         }
         Err(error) => error.unknown_resource().is_none().then(|| error.with_causes()),
     }

@@ -219,11 +219,13 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         survey.unread.iter().any(|(id, _)| cause.concerns(&Subject::Group(id.as_str().into())))
     };
     let outages = causes.iter().filter(|cause| cause.is_alarm()).filter(blocks_unread_group).count();
+    let gaps = [FindingId::Unreadable, FindingId::UnknownWait].map(FindingId::name);
+    let has_gap = findings().any(|finding| gaps.contains(&finding.id));
     let result = AlarmExit {
         alarms: findings().filter(|finding| finding.alarm).count() + outages,
         condition: args.fail_on.or(by_default),
         otherwise: exit,
-        is_complete: exit == Exit::DONE && hidden.is_none(),
+        is_complete: exit == Exit::DONE && hidden.is_none() && !has_gap,
     };
     Ok(result.finish(context))
 }
@@ -234,7 +236,8 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
     let findings = case.findings();
     let verdict = case.verdict(&findings);
     let is_late = findings.iter().any(|found| found.id == FindingId::Late);
-    if findings.iter().any(|found| case.is_expected(found)) {
+    let is_wait_known = findings.iter().all(|found| found.id != FindingId::UnknownWait);
+    if is_wait_known && findings.iter().any(|found| case.is_expected(found)) {
         context.note(&format!(
             "the context expects this of group {}, so it is only a note",
             case.second.group.id

@@ -123,6 +123,7 @@ pub fn write_first(causes: &[CauseRow], page: &mut Page) {
         page.gap();
         if next.is_always_named() {
             write_group_names(rest, page);
+            page.line("  -> `kr explain` has the details");
         } else {
             page.line(&format!("and {} more like this; `kr explain` lists all", rest.len()));
         }

@@ -23,6 +23,7 @@ const RULES: &[fn(&GroupEvidence) -> Option<GroupFinding>] = &[
     reconciling,
     stuck_group::no_leader,
     unreadable,
+    late_group::unknown_wait,
     hidden_topics,
     expiring_records::find,
     stuck_group::unassigned,

@@ -123,7 +123,9 @@ impl GroupEvidence {
         let oldest = Since::earliest(stalled.iter().filter_map(|partition| seen.unread_since(partition)));
 
         let mut evidence = distinct_evidence(ranked.iter().map(|(_, finding)| *finding));
-        if let (CauseKind::StoppedGroup | CauseKind::SlowGroup, Some(oldest)) = (kind, oldest) {
+        if let (CauseKind::StoppedGroup | CauseKind::SlowGroup, Some(oldest)) = (kind, oldest)
+            && oldest.at_ms < seen.at_ms
+        {
             evidence.push(format!("the oldest unread record is {} old", oldest.describe(seen.at_ms)));
         }
 

@@ -55,6 +55,8 @@ kr_text::named_enum! {
         Late = "late",
         /// The same, but the backlog keeps falling.
         CatchingUp = "catching-up",
+        /// The user may not read the only offset after the commit, which may be a transaction marker.
+        UnknownWait = "unknown-wait",
     }
 
     /// Returns the stable name in output.

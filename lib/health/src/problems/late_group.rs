@@ -165,14 +165,15 @@ impl GroupEvidence {
             is_late,
             ..BacklogChange::default()
         };
+        let has_members = !(previous.group.members.is_empty() && seen.group.members.is_empty());
         for partition in backlog {
             let (Some(before), Some(after)) = (previous.sample(partition), seen.sample(partition)) else {
                 continue;
             };
             let written = (after.end - before.end).max(0);
             change.written += written;
-            // Retention lowers the lag as well.
-            if previous.committed(partition) != seen.committed(partition) {
+            // Retention lowers the lag as well, and so does a reset of a group without members.
+            if has_members && previous.committed(partition) != seen.committed(partition) {
                 change.read += written + before.lag - after.lag;
             }
         }
@@ -219,7 +220,24 @@ pub(crate) fn catching_up(case: &GroupEvidence) -> Option<GroupFinding> {
         FindingId::CatchingUp,
         "the group catches up, so it is not late",
         overdue.map(|partition| describe_wait(&case.second, partition)).collect(),
-        case.expectations.declare_hint(&case.second.group.id),
+        format!("follow its progress with `kr group lag {} --time`", case.operand()),
+    )
+}
+
+/// Notes the partitions in which the user may not read the only offset after the commit.
+pub(crate) fn unknown_wait(case: &GroupEvidence) -> Option<GroupFinding> {
+    let seen = &case.second;
+    let denied = seen.times.partitions.iter().filter_map(|(partition, times)| match &times.next {
+        Some(NextRecord::Denied { reason, .. }) if seen.lag(partition) == Some(1) => {
+            Some(format!("{partition}: {reason}"))
+        }
+        _ => None,
+    });
+    note(
+        FindingId::UnknownWait,
+        "a lag of 1 may be a record or a transaction marker",
+        denied.collect(),
+        "it can make the group late only if this user has Read on the topic",
     )
 }
 
@@ -291,6 +309,29 @@ mod tests {
         assert_eq!(first_alarm("short", |second| second < 720), None);
         assert_eq!(first_alarm("console-consumer-4711", |second| second <= 720), None);
         assert_eq!(first_alarm("batch", |second| second % 300 < 30), None);
+    }
+
+    #[test]
+    fn skipping_records_of_a_stopped_group_is_no_recovery() {
+        let mut group = Watched { has_timestamps: true, ..Watched::default() };
+        for second in (9_000..9_060).step_by(5) {
+            group.see(second, "Stable", vec![member("a", &[0])], &[10]);
+        }
+
+        let are_late = [(9_060, 10), (9_065, 5_000), (9_070, 9_000)].map(|(second, committed)| {
+            group.see(second, "Empty", Vec::new(), &[committed]).summary().is_late()
+        });
+        assert_eq!(are_late, [true, true, false]);
+    }
+
+    #[test]
+    fn single_offset_that_may_not_be_read_is_an_unknown_wait() {
+        for (committed, is_unknown) in [(9, true), (8, false)] {
+            let mut seen = observation(0, Some(committed), 0, 10, 10);
+            let denied = NextRecord::Denied { at_ms: 0, reason: "no right".to_owned() };
+            seen.times.partitions.entry(topic_partition(0)).or_default().set_next(denied);
+            assert_eq!(unknown_wait(&case(seen.clone(), seen)).is_some(), is_unknown);
+        }
     }
 
     #[test]

@@ -87,7 +87,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
 
     // A shift by 0 moves an offset to the nearest end of its log, and leaves all others where they are.
     let advice = format!(
-        "members continue at the position set by auto.offset.reset; to move only these offsets into the log, stop them and run `kr group reset {} --all-topics --to +0 --dry-run`",
+        "if this repeats, raise the retention or speed up the group; members continue at the position set by auto.offset.reset; to move only these offsets into the log, stop them and run `kr group reset {} --all-topics --to +0 --dry-run`",
         case.operand()
     );
     problem(FindingId::OutOfRange, what, evidence, advice)

@@ -41,7 +41,8 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let evidence = vec![format!("state {}, no members, lag {lag}", seen.group.state)];
     let has_records = seen.positions.keys().any(|at| seen.lag(at) > Some(0) && !case.has_only_markers(at));
     if case.has_committed() {
-        let advice = "its consumers assign partitions themselves, or its offsets were reset";
+        let advice =
+            "its consumers have just left or assign partitions themselves, or its offsets were reset";
         let found =
             note(FindingId::NoMembers, "no members, but its committed offsets change", evidence, advice)?;
         return Some(found.because(has_records.then(|| "it commits without members".to_owned())));
