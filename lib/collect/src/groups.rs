@@ -81,7 +81,42 @@ pub async fn group_positions(
         }
         described.insert(name, description.map(|description| (description, of_group)));
     }
+
+    confirm_overtaken_offsets(client, &mut described).await;
     Ok(described)
+}
+
+/// Reads committed offsets again if they are before the start of their log. Applications such as Kafka Streams delete
+/// records right after committing them, and both can happen between the reads of the offsets and of the bounds.
+async fn confirm_overtaken_offsets(
+    client: &Client,
+    described: &mut BTreeMap<String, Result<GroupPositions, Error>>,
+) {
+    let mut overtaken = BTreeMap::new();
+    for (group, positions) in described.values().flatten() {
+        let mut positions = positions.iter().flat_map(Positions::values);
+        if !group.members.is_empty() && positions.any(|position| position.offset() < position.next_offset()) {
+            overtaken.insert(group.id.clone(), group.group_type);
+        }
+    }
+    if overtaken.is_empty() {
+        return;
+    }
+
+    for (name, offsets) in client.offsets_of_groups(&overtaken).await {
+        let (Ok(offsets), Some(Ok((_, Ok(positions))))) = (offsets, described.get_mut(&name)) else {
+            continue;
+        };
+        for (partition, newer) in offsets {
+            if let Some(Position { committed: Some(committed), log }) = positions.get_mut(&partition)
+                && let Some(end) = log.end
+                && Some(committed.offset) < log.start
+            {
+                // The newer offset may also have passed the end that was read.
+                committed.offset = newer.offset.min(end);
+            }
+        }
+    }
 }
 
 /// Returns positions that have only their committed offsets.

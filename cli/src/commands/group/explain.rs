@@ -239,7 +239,7 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
     let is_wait_known = findings.iter().all(|found| found.id != FindingId::UnknownWait);
     if is_wait_known && findings.iter().any(|found| case.is_expected(found)) {
         context.note(&format!(
-            "the context expects this of group {}, so it is only a note",
+            "no record of group {} is known to have waited longer than the context allows",
             case.second.group.id
         ));
     }

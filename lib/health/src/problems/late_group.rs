@@ -152,7 +152,10 @@ impl GroupEvidence {
         let backlog: Vec<_> =
             waiting_longer_than(self, Limit::WithMembers.ms() - NEW_LOW_WITHIN_MS).collect();
         let is_late = self.earlier_alarms.late.is_some();
-        if (backlog.is_empty() && !is_late) || limit(self) != Some(Limit::WithMembers) {
+        if (backlog.is_empty() && !is_late)
+            || limit(self) != Some(Limit::WithMembers)
+            || !self.second.has_offsets()
+        {
             self.catch_up = None;
             return;
         }
@@ -331,6 +334,23 @@ mod tests {
             let denied = NextRecord::Denied { at_ms: 0, reason: "no right".to_owned() };
             seen.times.partitions.entry(topic_partition(0)).or_default().set_next(denied);
             assert_eq!(unknown_wait(&case(seen.clone(), seen)).is_some(), is_unknown);
+        }
+    }
+
+    #[test]
+    fn consumers_that_keep_crashing_before_their_first_commit_are_late() {
+        let mut history = crate::GroupHistory::default();
+        for second in (0..900).step_by(5) {
+            let mut now = observation(second * 1_000, None, 0, 10, 10);
+            now.group.members[0].id = second.to_string();
+            if second % 15 != 0 {
+                now.group.members.clear();
+                now.positions.clear();
+            }
+
+            let seen = history.observe(now.at_ms, now.group, now.positions);
+            let case = history.add(seen, &Arc::default());
+            assert_eq!(history.summarize(&case).is_late(), second >= 735, "{second}");
         }
     }
 

@@ -47,13 +47,7 @@ fn loss_in(case: &GroupEvidence, partition: &TopicPartition) -> Option<Loss> {
         return Some(Loss { evidence, may_be_marker: false });
     }
 
-    // Kafka Streams deletes these records after each commit, which can fall between the reads of the two offsets.
     let start = log.start.filter(|start| committed < *start)?;
-    let was_outside_before = case.seconds() > 0 && case.first.log(partition).start > Some(committed);
-    if partition.topic.ends_with("-repartition") && !was_outside_before {
-        return None;
-    }
-
     let gone = start - committed;
     let may_be_marker = match seen.times.partitions.get(partition).and_then(|times| times.after_commit) {
         Some(AfterCommit::Record(offset) | AfterCommit::MarkersUntil(offset)) if start <= offset => {

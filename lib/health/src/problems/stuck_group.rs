@@ -80,7 +80,8 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         } else {
             "it commits rarely, hangs, exceeds max.poll.interval.ms, fails on a record, or may no longer read the topic"
         };
-        (None, format!("{possible}: look in its log, and at `kr group peek {}`", case.operand()))
+        let verb = if case.second.has_offsets() { "peek" } else { "describe" };
+        (None, format!("{possible}: look in its log, and at `kr group {verb} {}`", case.operand()))
     };
     advice.extend(advice_for_static_member(case, &owners));
     Some(problem(FindingId::Stuck, what, evidence, advice)?.because(reason).blaming(owners))
