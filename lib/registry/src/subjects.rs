@@ -140,6 +140,17 @@ impl Registry {
         found(self.call(call, &format!("look the schema up in \"{subject}\"")).await)
     }
 
+    /// Like [`Self::lookup`], but also finds a soft-deleted version, whose id consumers can still resolve.
+    pub async fn lookup_with_deleted(
+        &self,
+        subject: &str,
+        source: &SchemaSource,
+    ) -> Result<Option<SubjectVersion>, Error> {
+        let call =
+            Call::with_body(Method::POST, format!("/subjects/{}?deleted=true", segment(subject)), source);
+        found(self.call(call, &format!("look the schema up in \"{subject}\"")).await)
+    }
+
     /// Returns the newest version of a subject with the text of a local schema, whatever subjects its references name.
     /// Data for that version must be encoded with its own schema, because the imports may differ.
     pub async fn find(&self, subject: &str, schema: &Schema) -> Result<Option<SubjectVersion>, Error> {

@@ -166,3 +166,22 @@ fn import_mode_is_ended_by_the_next_run_and_keys_are_refused_without_it() {
     clusters.done("copy a --from old --to new --verify");
     clusters.register("a-key -c new", "a:long");
 }
+
+#[test]
+fn version_that_both_sides_have_deleted_is_no_loss() {
+    let clusters = Clusters::up("--schema-registry");
+    let copy = "copy orders --from old --to new --verify";
+    clusters.done("topic create orders -c old -p 1");
+    clusters.register("orders-value -c old", "id:int");
+    clusters.register("orders-value -c old", "id:long");
+    clusters.send("orders -c old --encode", r#"{"id":1}"#);
+    clusters.done(copy);
+
+    for side in ["old", "new"] {
+        clusters.done(&format!("schema delete orders-value@2 -c {side} --yes"));
+    }
+    clusters.done(copy);
+
+    clusters.done("schema delete orders-value@2 -c new --permanent --yes");
+    clusters.says(copy, 3, &["lacks version"]);
+}

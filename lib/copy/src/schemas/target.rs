@@ -250,7 +250,7 @@ impl TargetSchemas {
             return Ok(());
         };
 
-        let found = self.registry.lookup(subject, &schema, false).await?;
+        let found = self.registry.lookup_with_deleted(subject, &schema).await?;
         self.versions.extend(found.map(|found| (index, found)));
         Ok(())
     }
