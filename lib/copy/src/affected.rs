@@ -1,6 +1,6 @@
 //! Parts of a source that failures concern. An archive stores them, so that a restore of a part reports only its failures.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
 use kr_ops::report::Failure;
@@ -15,6 +15,16 @@ pub(crate) enum Affected {
     Group(String),
     /// Groups whose ids are unknown.
     Groups,
+}
+
+impl Affected {
+    /// Returns the topic to which the part belongs.
+    pub fn topic(&self) -> Option<&str> {
+        match self {
+            Self::Topic(name) | Self::Partition(name, _) => Some(name),
+            Self::Group(_) | Self::Groups => None,
+        }
+    }
 }
 
 impl From<&TopicPartition> for Affected {
@@ -34,6 +44,12 @@ impl AffectedParts {
 
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Returns the topics that these failures are known to concern.
+    pub fn topics_of(&self, failures: &[Failure]) -> BTreeSet<&str> {
+        let parts = failures.iter().filter_map(|failure| self.0.get(&failure.message)).flatten();
+        parts.filter_map(Affected::topic).collect()
     }
 
     /// Returns true if the failure with a message may concern a part that passes a test.

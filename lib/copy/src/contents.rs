@@ -1,7 +1,7 @@
 //! Description of everything in a copy except records and schemas. An archive stores it as JSON, so the names of the
 //! fields are part of its format.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use kr_client::admin::TopicPartition;
@@ -32,6 +32,18 @@ pub struct Contents {
     /// Topics of earlier runs that the source no longer has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deleted_topics: Vec<String>,
+    /// Result of the topic patterns; absent if the topics were named, or if ACLs may have hidden some.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub matched: Option<MatchedTopics>,
+}
+
+/// Topics that the patterns of a run have matched. Any other that the same patterns match later is new.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct MatchedTopics {
+    /// Patterns as the user has typed them.
+    pub patterns: String,
+    /// Names of the topics, including excluded and unreadable ones.
+    pub names: BTreeSet<String>,
 }
 
 /// State of an archived topic in its source, as the later runs have found it.
@@ -44,6 +56,8 @@ pub enum TopicState {
     Deleted,
     /// The source has created another topic with its name, so it has a new name in the archive.
     Replaced,
+    /// The topic exists only in the archive. It has the records that the source has lost from the end of another one.
+    Lost,
 }
 
 /// Topic of a source.
@@ -67,6 +81,9 @@ pub struct SourceTopic {
     /// Number of selected offsets that an open transaction hides, by partition.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hidden_offsets: BTreeMap<i32, u64>,
+    /// First offset of the copied records that the source has lost since the run before, by partition.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub lost_from: BTreeMap<i32, i64>,
     /// Oldest timestamp of the records at which the partitions start, in milliseconds since 1970.
     pub oldest_timestamp: Option<i64>,
     /// State in the source. It follows from the later runs of an archive, and is not stored.
@@ -157,6 +174,27 @@ impl Contents {
     /// Returns the offsets of a selected partition.
     pub(crate) fn range_mut(&mut self, partition: &TopicPartition) -> Option<&mut Range<i64>> {
         self.topics.get_mut(&*partition.topic)?.offsets.get_mut(&partition.partition.0)
+    }
+
+    /// Returns true if both runs have selected their topics with the same patterns.
+    pub(crate) fn has_same_patterns(&self, other: &Self) -> bool {
+        self.matched
+            .as_ref()
+            .zip(other.matched.as_ref())
+            .is_some_and(|(own, other)| own.patterns == other.patterns)
+    }
+
+    /// Returns true if a pattern has matched a topic.
+    pub(crate) fn has_matched(&self, name: &str) -> bool {
+        self.matched.as_ref().is_some_and(|matched| matched.names.contains(name))
+    }
+
+    /// Removes a partition from the selected ones.
+    pub(crate) fn leave_out(&mut self, partition: &TopicPartition) {
+        if let Some(topic) = self.topics.get_mut(&*partition.topic) {
+            topic.offsets.remove(&partition.partition.0);
+            topic.leader_epochs.remove(&partition.partition.0);
+        }
     }
 
     /// Removes committed offsets in partitions that are not selected, and groups without any other.

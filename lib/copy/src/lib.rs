@@ -27,7 +27,7 @@ mod tally;
 pub mod target;
 mod tombstones;
 
-pub use contents::{Contents, TopicState};
+pub use contents::{Contents, MatchedTopics, TopicState};
 pub use selection::{GroupChoice, Selection};
 pub use source::Source;
 pub use tally::{TopicCopy, TranslatedOffset};

@@ -310,9 +310,27 @@ impl Source {
         next: i64,
         epoch: Option<i32>,
     ) -> Result<(), Failure> {
+        match self.first_lost_offset(partition, next, epoch).await? {
+            Some(offset) => Err(truncated(partition, offset)),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the offset from which a partition has lost records that an earlier run has read in `epoch`, up to `next`.
+    pub(crate) async fn first_lost_offset(
+        &self,
+        partition: &TopicPartition,
+        next: i64,
+        epoch: Option<i32>,
+    ) -> Result<Option<i64>, Failure> {
+        if let Some(archive) = self.archive() {
+            let first_lost = epoch.and_then(|epoch| archive.history.truncated_since(partition, epoch));
+            return Ok(first_lost.filter(|offset| *offset < next));
+        }
+
         let offsets = self.contents.topics.get(&*partition.topic).map(|topic| &topic.offsets);
         let end = offsets.and_then(|offsets| offsets.get(&partition.partition.0)).map(|range| range.end);
-        let is_open_ended = self.client().is_some() && self.selection.stop.is_none();
+        let is_open_ended = self.selection.stop.is_none();
         let mut end = if is_open_ended { end } else { None };
 
         if let (Some(client), Some(epoch)) = (self.client(), epoch)
@@ -323,10 +341,7 @@ impl Source {
             end = end.into_iter().chain(history.steps.first().map(|step| step.end.0)).min();
         }
 
-        match end {
-            Some(end) if end < next => Err(truncated(partition, end)),
-            _ => Ok(()),
-        }
+        Ok(end.filter(|end| *end < next))
     }
 
     /// Limits the copy to the newest records of all partitions.

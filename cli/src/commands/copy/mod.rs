@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use kr_client::ProducerOptions;
 use kr_client::safety::Operation;
-use kr_copy::backup::ArchiveCopy;
+use kr_copy::backup::{ArchiveCopy, ArchivePaths, find_previous};
 use kr_copy::target::{ClusterCopy, NOT_CONFIRMED, TOPIC_PLACEHOLDER, TargetOptions};
 use kr_copy::{Source, TopicCopy};
 use kr_maps::CollectMap;
@@ -51,6 +51,9 @@ pub struct CopyArgs {
     /// Write or continue this archive; - is standard output
     #[arg(long, value_name = "FILE", conflicts_with_all = ONLY_TO_CLUSTERS, help_heading = SIDES)]
     to_archive: Option<PathBuf>,
+    /// Report gaps since this earlier archive, or `none` [default: with --verify, the newest one whose name differs only in numbers]
+    #[arg(long, value_name = "FILE", requires = "to_archive", conflicts_with_all = ONLY_TO_CLUSTERS, help_heading = SIDES)]
+    previous: Option<PathBuf>,
     /// Name of the target topic; {topic} stands for the name of the source
     #[arg(long = "as", value_name = "NAME", help_heading = SIDES)]
     name: Option<String>,
@@ -301,7 +304,15 @@ async fn to_archive(
     path: Option<&std::path::Path>,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let mut copy = ArchiveCopy::plan(source, path, context).await?;
+    let previous = match &args.previous {
+        Some(named) if named.as_os_str() == "none" => None,
+        Some(named) => Some(named.clone()),
+        None if args.verify => path.and_then(|path| find_previous(path, &source.contents, context)),
+        None => None,
+    };
+
+    let paths = ArchivePaths { path, previous: previous.as_deref() };
+    let mut copy = ArchiveCopy::plan(source, paths, context).await?;
     if !args.change.dry_run {
         let mut stdout = std::mem::replace(&mut context.io.stdout, Box::new(std::io::sink()));
         let written = copy.run(&mut stdout, context as &mut dyn Observer).await;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::Listing;
 use kr_copy::archive::{Archive, starts_like_archive};
-use kr_copy::{GroupChoice, SCHEMAS_TOPIC, Selection, Source, TopicState};
+use kr_copy::{GroupChoice, MatchedTopics, SCHEMAS_TOPIC, Selection, Source, TopicState};
 use kr_ops::manifest::is_reserved_topic;
 use kr_ops::observer::warn_each;
 use kr_ops::report::hidden_failure;
@@ -106,7 +106,8 @@ async fn of_cluster(
     let mut hidden = None;
     let with_internal = false;
     let mut topics = args.topics.find_existing(context, with_internal, &mut failures).await?;
-    let excluded = excluded(args, &topics.iter().map(|topic| &topic.name).collect::<Vec<_>>(), context);
+    let names: BTreeSet<String> = topics.iter().map(|topic| topic.name.clone()).collect();
+    let excluded = excluded(args, &Vec::from_iter(&names), context);
     topics.retain(|topic| !excluded.contains(&topic.name));
     if let Some(topic) = topics.iter().find(|topic| topic.is_internal) {
         return Err(CliError::new(
@@ -134,6 +135,10 @@ async fn of_cluster(
     let needs_registry = !args.no_schemas || args.condition.is_some();
     let registry = if needs_registry { context.registry()? } else { None };
     let mut source = Source::of_cluster((&client, registry), topics, selection, context).await?;
+    if hidden.is_none() {
+        source.contents.matched =
+            args.topics.typed_patterns().map(|patterns| MatchedTopics { patterns, names });
+    }
     source.fail_topics(failures);
     source
         .failures
@@ -235,6 +240,12 @@ fn report_deleted<'a>(
                 warnings.push(format!(
                     "the source has deleted topic \"{name}\" since its backup; {exclude} leaves it out"
                 ));
+            }
+            TopicState::Lost => {
+                warnings.push(format!(
+                    "left out \"{name}\", which has records that the source has lost; name it to restore it"
+                ));
+                replaced.insert(name.clone());
             }
             TopicState::Replaced => {
                 warnings.push(format!(

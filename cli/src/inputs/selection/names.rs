@@ -39,6 +39,11 @@ impl TopicNames {
         read(self.names.iter().chain(&self.topics), "topic", context)
     }
 
+    /// Returns the names as they were typed, or `None` if some come from standard input.
+    pub fn typed(&self) -> Option<Vec<&str>> {
+        self.names.iter().chain(&self.topics).map(|name| (name != "-").then_some(name.as_str())).collect()
+    }
+
     /// Returns true if no name was given.
     pub fn is_empty(&self) -> bool {
         self.names.is_empty() && self.topics.is_empty()

@@ -142,6 +142,13 @@ impl TopicSelection {
         self.names.is_empty()
     }
 
+    /// Returns the patterns with their option, if the command line has all of them.
+    pub fn typed_patterns(&self) -> Option<String> {
+        let option = if self.regex { "--regex" } else { "--prefix" };
+        let patterns = self.names.typed()?.join(" ");
+        self.is_pattern().then(|| format!("{option} {patterns}"))
+    }
+
     /// Returns true if the names are patterns.
     pub fn is_pattern(&self) -> bool {
         self.regex || self.prefix

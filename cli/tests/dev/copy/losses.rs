@@ -3,11 +3,10 @@
 use super::Clusters;
 
 const COPY: &str = "copy orders --from old --to new --no-groups";
-const ARCHIVE: &str = "copy orders -c old --to-archive a.kra";
 
 impl Clusters {
     /// Restarts the node of a cluster. `stop` flushes its logs, and `power-off` drops what was not flushed.
-    fn restart(&self, name: &str, how: &str) {
+    pub(super) fn restart(&self, name: &str, how: &str) {
         self.done(&format!("dev {how} 1 --name {name}"));
         self.done(&format!("dev start 1 --name {name} --wait"));
     }
@@ -21,14 +20,11 @@ fn loss_in_the_source_is_found_also_after_it_has_grown_again() {
         clusters.restart("old", "stop");
         clusters.produce("orders -c old -p 0", values);
         clusters.done(COPY);
-        clusters.done(ARCHIVE);
     }
     clusters.restart("old", "power-off");
     for values in [20..21, 21..30, 30..31] {
         clusters.produce("orders -c old -p 0", values);
-        for line in [COPY, ARCHIVE] {
-            clusters.says(line, 1, &["orders-0 has lost records that were copied, from offset 12 on"]);
-        }
+        clusters.says(COPY, 1, &["orders-0 has lost records that were copied, from offset 12 on"]);
     }
     assert_eq!(clusters.values("orders -c new -o 8"), "10 11 12 13 14");
 }

@@ -12,5 +12,6 @@ mod tests;
 
 pub use frame::starts_like_archive;
 pub(crate) use frame::{EndMark, Frame, FrameWriter};
-pub(crate) use read::RecordFrames;
 pub use read::{Archive, is_archive};
+pub(crate) use read::{RecordFrames, first_run};
+pub(crate) use replaced::{RenamedPart, Renaming};

@@ -1,6 +1,6 @@
 //! Checks an archive, and reads its records.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::File;
 use std::io::{BufReader, Read, Seek};
 use std::path::Path;
@@ -12,7 +12,7 @@ use kr_ops::observer::{Event, Observer, StepProgress};
 use kr_wire::batch::Batch;
 
 use super::frame::{Frame, FrameError, FrameReader, START_BYTES, starts_like_archive};
-use super::replaced::{Renaming, current_name};
+use super::replaced::{RenamedPart, Renaming, with_current_names};
 use super::runs::History;
 use crate::batch::Piece;
 use crate::contents::Contents;
@@ -47,6 +47,8 @@ pub(crate) struct RecordFrames {
     length: u64,
     holes: BTreeMap<u64, u64>,
     renamings: Vec<Renaming>,
+    /// Parts of the last frame that have not been returned.
+    ready: VecDeque<Piece>,
     name: String,
 }
 
@@ -60,6 +62,14 @@ pub fn is_archive(path: &Path) -> bool {
     path.is_file()
         && File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
         && starts_like_archive(&start)
+}
+
+/// Reads only the description of the first run of an archive. Returns `None` if that is not possible.
+pub(crate) fn first_run(path: &Path) -> Option<Contents> {
+    match FrameReader::new(BufReader::new(File::open(path).ok()?)).next() {
+        Ok(Some(Frame::Contents(contents))) => Some(contents),
+        _ => None,
+    }
 }
 
 impl Archive {
@@ -150,7 +160,21 @@ impl Archive {
             self.history.planned_ends.get(partition).is_some_and(|end| range.end < *end)
         });
         self.incomplete = ranges.into_keys().collect();
+
+        if self.renamings.iter().any(|renaming| renaming.part != RenamedPart::Whole) {
+            self.count_records_again().await?;
+        }
         Ok(self)
+    }
+
+    /// Counts the records of all frames again, because later runs have split some frames between two topics.
+    async fn count_records_again(&mut self) -> Result<(), OpsError> {
+        self.history.pieces.clear();
+        let mut frames = self.records()?;
+        while let Some(piece) = frames.next().await? {
+            self.history.count(piece);
+        }
+        Ok(())
     }
 
     /// Notes damaged bytes. Damage directly after a hole extends that hole.
@@ -171,6 +195,7 @@ impl Archive {
             length: self.length,
             holes: self.holes.clone(),
             renamings: self.renamings.clone(),
+            ready: VecDeque::new(),
             name: self.name.clone(),
         })
     }
@@ -237,6 +262,9 @@ impl RecordFrames {
         // Reading a file does not wait, so signals and responses would not be noticed.
         tokio::task::yield_now().await;
         loop {
+            if let Some(piece) = self.ready.pop_front() {
+                return Ok(Some(piece));
+            }
             if let Some(&end) = self.holes.get(&self.frames.position) {
                 self.frames.seek(end).map_err(|error| unreadable(&self.name, end, FrameError::Io(error)))?;
             }
@@ -245,8 +273,7 @@ impl RecordFrames {
             }
             match self.frames.next().map_err(|error| unreadable(&self.name, self.frames.position, error))? {
                 Some(Frame::Records(piece)) => {
-                    let partition = current_name(&self.renamings, piece.partition, self.frames.position);
-                    return Ok(Some(Piece { partition, ..piece }));
+                    self.ready = with_current_names(&self.renamings, piece, self.frames.position)?.into();
                 }
                 Some(_) => {}
                 None => return Ok(None),

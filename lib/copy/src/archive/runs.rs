@@ -15,7 +15,7 @@ use super::read::{Archive, SALVAGE_HINT};
 use crate::affected::Affected;
 use crate::batch::{CopyBatch, Piece};
 use crate::contents::{Contents, Ranges, SourceTopic, TopicState, partition_of};
-use crate::losses::{gap, is_purged, parse_gap};
+use crate::losses::{gap, is_purged, parse_gap, truncated};
 use crate::schemas::StoredSchema;
 
 /// Maximum number of partitions of a topic.
@@ -53,6 +53,14 @@ impl StoredRecords {
     }
 }
 
+/// Loss of the last records of a partition in the source.
+#[derive(Debug)]
+pub(super) struct Truncation {
+    first_lost: i64,
+    /// Leader epoch of the run that has found the loss.
+    found_in_epoch: Option<i32>,
+}
+
 /// Facts about the runs so far.
 #[derive(Debug, Default)]
 pub(crate) struct History {
@@ -68,8 +76,10 @@ pub(crate) struct History {
     pub end: EndMark,
     /// End of each gap by its partition and its start.
     pub(super) gaps: BTreeMap<TopicPartition, BTreeMap<i64, i64>>,
-    /// Gaps since the last end mark. The run that has met them was killed before it could report them.
-    pub unreported_gaps: Vec<(TopicPartition, Range<i64>)>,
+    /// Truncations of the source that the runs have found.
+    pub(super) truncations: BTreeMap<TopicPartition, Vec<Truncation>>,
+    /// Gaps and truncations since the last end mark. The run that has met them was killed before it could report them.
+    pub unreported: Vec<Failure>,
     /// Offsets and records of each frame.
     pub(super) pieces: BTreeMap<TopicPartition, Vec<(Range<i64>, StoredRecords)>>,
     /// Subjects of the topics of the current run, and the indexes of the schemas that it has written.
@@ -80,6 +90,37 @@ pub(crate) struct History {
 impl History {
     fn add_gap(&mut self, partition: TopicPartition, offsets: &Range<i64>) {
         self.gaps.entry(partition).or_default().insert(offsets.start, offsets.end);
+    }
+
+    /// Counts the records of a frame.
+    pub(super) fn count(&mut self, Piece { partition, batches, next }: Piece) {
+        let Some(stored) = batches.iter().map(StoredRecords::of).reduce(StoredRecords::and) else { return };
+        let first_offset = batches[0].runs[0].0;
+        self.pieces.entry(partition).or_default().push((first_offset..next, stored));
+    }
+
+    /// Returns the lowest offset to which the source has truncated a partition after a leader epoch.
+    pub fn truncated_since(&self, partition: &TopicPartition, epoch: i32) -> Option<i64> {
+        let later =
+            self.truncations.get(partition)?.iter().filter(|found| found.found_in_epoch > Some(epoch));
+        later.map(|found| found.first_lost).min()
+    }
+
+    /// Notes the truncations that a run has found.
+    fn add_truncations(&mut self, contents: &Contents) {
+        for (name, topic) in &contents.topics {
+            for (&index, &first_lost) in &topic.lost_from {
+                let partition = partition_of(name, index);
+                let hint = "the backup keeps these records, and continues with the current ones";
+                self.unreported.push(truncated(&partition, first_lost).hint(hint));
+
+                let found_in_epoch = contents.leader_epoch(&partition);
+                self.truncations
+                    .entry(partition)
+                    .or_default()
+                    .push(Truncation { first_lost, found_in_epoch });
+            }
+        }
     }
 
     /// Notes the topics, planned ends and subjects of a new run.
@@ -100,19 +141,14 @@ impl Archive {
     /// Adds a frame that ends at a position, or returns the reason why it is invalid.
     pub(super) fn add(&mut self, frame: Frame, end: u64) -> Result<(), &'static str> {
         match frame {
-            // Contents without topics only report gaps. Those with topics start a run.
-            Frame::Contents(contents) if contents.topics.is_empty() => {
-                for (topic, index, offsets) in contents.gaps {
-                    let partition = partition_of(&topic, index);
-                    self.history.add_gap(partition.clone(), &offsets);
-                    self.history.unreported_gaps.push((partition, offsets));
-                }
-            }
+            // Only contents with topics start a run.
+            Frame::Contents(contents) if contents.topics.is_empty() => self.add_findings(contents),
             Frame::Contents(contents) => {
                 if !contents.topics.values().all(has_valid_partitions) {
                     return Err("a topic has invalid or too many partitions");
                 }
-                self.rename_replaced_topics(&contents);
+                self.rename_replaced(&contents);
+                self.history.add_truncations(&contents);
                 self.history.start_run(&contents);
                 self.add_run(contents);
             }
@@ -121,6 +157,29 @@ impl Archive {
             Frame::End(mark) => self.end_run(mark, end),
         }
         Ok(())
+    }
+
+    /// Adds the gaps and the deleted topics that the current run has found while it read.
+    fn add_findings(&mut self, Contents { gaps, deleted_topics, .. }: Contents) {
+        for (topic, index, offsets) in gaps {
+            let partition = partition_of(&topic, index);
+            if !is_purged(&partition) {
+                self.history.unreported.push(gap(&partition, &offsets));
+            }
+            self.history.add_gap(partition, &offsets);
+        }
+        self.mark_deleted(deleted_topics);
+    }
+
+    /// Marks topics as deleted in the source. They count as complete, because no run can add to them.
+    fn mark_deleted(&mut self, names: Vec<String>) {
+        for name in names {
+            let Some(topic) = self.contents.topics.get_mut(&name) else { continue };
+            topic.state = TopicState::Deleted;
+            for index in topic.offsets.keys() {
+                self.history.planned_ends.remove(&partition_of(&name, *index));
+            }
+        }
     }
 
     /// Adds a schema of the current run. It replaces the same schema of an earlier run.
@@ -141,7 +200,7 @@ impl Archive {
     fn end_run(&mut self, EndMark { failures, affected, differences }: EndMark, end: u64) {
         let history = &mut self.history;
         history.complete_length = end;
-        history.unreported_gaps.clear();
+        history.unreported.clear();
         history.end.affected = affected;
         history.end.differences.extend(differences);
 
@@ -158,18 +217,13 @@ impl Archive {
         self.retire_deleted_schemas();
     }
 
-    fn add_records(&mut self, Piece { partition, batches, next }: Piece) -> Result<(), &'static str> {
-        let range = self.contents.range_mut(&partition).ok_or("records of an unknown partition")?;
-        if batches.first().map_or(next, |batch| batch.runs[0].0) < range.end {
+    fn add_records(&mut self, piece: Piece) -> Result<(), &'static str> {
+        let range = self.contents.range_mut(&piece.partition).ok_or("records of an unknown partition")?;
+        if piece.batches.first().map_or(piece.next, |batch| batch.runs[0].0) < range.end {
             return Err("records are repeated");
         }
-        let stored = batches.iter().map(StoredRecords::of);
-        let offsets = std::mem::replace(&mut range.end, next)..next;
-        self.history
-            .pieces
-            .entry(partition)
-            .or_default()
-            .extend(stored.reduce(StoredRecords::and).map(|stored| (offsets, stored)));
+        range.end = piece.next;
+        self.history.count(piece);
         Ok(())
     }
 
@@ -201,13 +255,22 @@ impl Archive {
     fn add_run(
         &mut self,
         Contents {
-            cluster_id, selection, topics, groups, has_all_groups, started_ms, deleted_topics, ..
+            cluster_id,
+            selection,
+            topics,
+            groups,
+            has_all_groups,
+            started_ms,
+            deleted_topics,
+            matched,
+            ..
         }: Contents,
     ) {
         self.contents.has_all_groups = has_all_groups;
         self.contents.started_ms = started_ms;
         self.contents.cluster_id = cluster_id;
         self.contents.selection = selection;
+        self.contents.matched = matched;
 
         // In the partitions of this run, its committed offsets replace the earlier ones.
         for group in self.contents.groups.values_mut() {
@@ -231,11 +294,7 @@ impl Archive {
             self.contents.topics.insert(name, topic);
         }
 
-        for name in deleted_topics {
-            if let Some(topic) = self.contents.topics.get_mut(&name) {
-                topic.state = TopicState::Deleted;
-            }
-        }
+        self.mark_deleted(deleted_topics);
         self.contents.drop_other_offsets();
     }
 
@@ -279,7 +338,7 @@ impl Archive {
         for (partition, gaps) in self.history.gaps.iter().filter(|(partition, _)| !is_purged(partition)) {
             let Some(range) = ranges.get(partition) else { continue };
             let gaps = gaps.iter().map(|(start, end)| *start..*end).filter(|offsets| overlap(range, offsets));
-            let hint = "the archive keeps this gap; a new archive starts without it";
+            let hint = "no backup could read these records; the archive has the later ones";
             found.extend(gaps.map(|offsets| gap(partition, &offsets).hint(hint)));
         }
         found

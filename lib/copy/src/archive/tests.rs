@@ -111,3 +111,22 @@ async fn two_billion_partitions_are_refused() {
     let bytes = encoded([Frame::Contents(Contents { topics, ..Contents::default() })]);
     assert!(open(&bytes).await.unwrap_err().contains("too many partitions"));
 }
+
+#[tokio::test]
+async fn repeated_truncations_inside_batches_keep_every_record_once() {
+    let mut frames = run(0..8, &[(&[Run(0, 4), Run(6, 2)], 8)]);
+    for first_lost in [5, 2] {
+        let mut later = run(0..first_lost + 3, &[(&[Run(first_lost, 3)], first_lost + 3)]);
+        let Frame::Contents(contents) = &mut later[0] else { panic!("a run starts with its contents") };
+        contents.topics.get_mut("t").unwrap().lost_from.insert(0, first_lost);
+        frames.extend(later);
+    }
+
+    let archive = open(&encoded(frames)).await.unwrap();
+    let ranges = archive.contents.ranges();
+    for (name, offsets, records) in [("t", 0..5, 5), ("t.lost-1", 5..8, 2), ("t.lost-2", 2..8, 5)] {
+        let partition = partition_of(name, 0);
+        assert_eq!(ranges[&partition], offsets, "{name}");
+        assert_eq!(archive.stored(&partition, &offsets).records, records, "{name}");
+    }
+}

@@ -1,6 +1,9 @@
 //! Copies a cluster's topics into an archive. An existing file is continued after its last complete frame.
 
+mod chain;
+mod deleted;
 mod earlier;
+mod previous;
 mod verify;
 
 use std::collections::BTreeSet;
@@ -14,6 +17,8 @@ use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::Report;
 
+pub use self::previous::find_previous;
+use self::previous::has_content;
 use crate::affected::Affected;
 use crate::archive::{Archive, EndMark, Frame, FrameWriter};
 use crate::contents::{Contents, Ranges};
@@ -22,6 +27,15 @@ use crate::reader::ReadStep;
 use crate::schemas::SchemaCopy;
 use crate::source::Source;
 use crate::tally::{Tally, TopicCopy};
+
+/// Files of a copy into an archive.
+#[derive(Clone, Copy, Debug)]
+pub struct ArchivePaths<'a> {
+    /// File to write or continue; `None` for a stream.
+    pub path: Option<&'a Path>,
+    /// File of the backup before, against which gaps are checked.
+    pub previous: Option<&'a Path>,
+}
 
 /// Planned copy into an archive.
 pub struct ArchiveCopy {
@@ -43,11 +57,10 @@ impl ArchiveCopy {
     /// continued. Changes nothing.
     pub async fn plan(
         mut source: Source,
-        path: Option<&Path>,
+        ArchivePaths { path, previous }: ArchivePaths<'_>,
         observer: &mut dyn Observer,
     ) -> Result<Self, OpsError> {
-        let has_content = |path: &&Path| path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
-        let mut earlier = match path.filter(has_content) {
+        let earlier = match path.filter(|path| has_content(path)) {
             Some(path) => Some(earlier::open(path, &source, observer).await?),
             None => None,
         };
@@ -70,10 +83,19 @@ impl ArchiveCopy {
             tally,
             written: None,
         };
-        if let Some(earlier) = &mut earlier {
-            copy.continue_after(earlier, observer).await?;
+
+        let mut unknown: Vec<_> = copy.ranges.keys().cloned().collect();
+        if let Some(mut earlier) = earlier {
+            unknown = copy.follow_earlier_runs(&mut earlier, observer).await;
+            copy.find_deleted_topics(&earlier).await?;
+            copy.find_missed_tombstones(&earlier, observer).await?;
+            copy.earlier = Some(earlier);
         }
-        copy.earlier = earlier;
+        if let Some(previous) = previous
+            && !unknown.is_empty()
+        {
+            copy.follow_previous_file(previous, unknown, observer).await?;
+        }
         copy.count_topics();
         Ok(copy)
     }
@@ -129,7 +151,7 @@ impl ArchiveCopy {
     async fn write(&mut self, output: &mut dyn Write, observer: &mut dyn Observer) -> io::Result<()> {
         let position = self.earlier.as_ref().map_or(0, |earlier| earlier.length);
         let mut frames = FrameWriter { output: BufWriter::new(output), position };
-        frames.write(&Frame::Contents(self.source.contents.clone()))?;
+        frames.write(&Frame::Contents(self.planned_contents()))?;
         let Contents { cluster_id, selection, .. } = self.source.contents.clone();
         let origin = Contents { cluster_id, selection, ..Contents::default() };
 
@@ -167,8 +189,24 @@ impl ArchiveCopy {
             let has_target_registry = false;
             self.source.report_stray_ids(has_target_registry, &mut self.tally, observer).await;
         }
+
+        let deleted_topics = self.drop_failures_of_deleted_topics(observer).await;
+        if !deleted_topics.is_empty() {
+            frames.write(&Frame::Contents(Contents { deleted_topics, ..origin }))?;
+        }
         frames.write(&Frame::End(self.end_mark()))?;
         frames.output.flush()
+    }
+
+    /// Returns the description of this run. Its offsets include a gap at their start, so that a killed run cannot hide it.
+    fn planned_contents(&self) -> Contents {
+        let mut contents = self.source.contents.clone();
+        for (partition, planned) in &self.ranges {
+            if let Some(range) = contents.range_mut(partition) {
+                range.start = range.start.min(planned.start);
+            }
+        }
+        contents
     }
 
     /// Returns the end of this run. A topic that the source has deleted is complete, although the run could not find it.
@@ -178,6 +216,8 @@ impl ArchiveCopy {
 
         let affected = self.tally.affected.clone();
         let failures = self.tally.failures.iter().filter(|failure| failure.kind != Kind::Condition);
+        // The archive does not lack records that only the source has lost.
+        let failures = failures.filter(|failure| failure.name != "SOURCE_TRUNCATED");
         let messages = failures.map(|failure| failure.message.clone());
         let failures = messages.filter(|message| affected.may_concern(message, still_exists)).collect();
         EndMark { failures, affected, ..EndMark::default() }

@@ -64,6 +64,8 @@ impl ArchiveCopy {
         self.tally.failures.extend(archive.damage());
 
         self.report_records(&archive, wanted.clone(), observer).await?;
+        self.drop_failures_of_deleted_topics(observer).await;
+
         let mut outdated = self.outdated_topics(&archive.contents);
         outdated.extend(self.outdated_groups(&archive.contents, &wanted));
         outdated.extend(self.missing_schemas(&archive));
@@ -101,8 +103,10 @@ impl ArchiveCopy {
             .map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
         let mut archive = Archive::open(file, &name, observer).await?;
 
-        // After a dry run, the file still has the earlier topics under their names.
-        archive.rename_replaced_topics(&self.source.contents);
+        // After a dry run, the file still has the replaced records under their old names.
+        if self.written.is_none() {
+            archive.rename_replaced(&self.source.contents);
+        }
         Ok(Some(archive))
     }
 

@@ -1,0 +1,88 @@
+//! Finds and opens the file that precedes an archive in a series, such as that of the week before. It is only read.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use kr_ops::error::{Kind, OpsError};
+use kr_ops::observer::{Observer, warn_each};
+
+use crate::archive::{Archive, first_run, is_archive};
+use crate::contents::Contents;
+
+/// Finds the previous file of the archive at `path`, to which `run` is about to be added. Of the archives whose names differ
+/// only in their numbers, it is the one that was started last. Times of files would not survive a download.
+pub fn find_previous(path: &Path, run: &Contents, observer: &mut dyn Observer) -> Option<PathBuf> {
+    let own_start_ms = if is_archive(path) { first_run(path)?.started_ms? } else { i64::MAX };
+
+    let mut candidates = Vec::new();
+    for other in files_of_series(path)? {
+        let Some(first) = first_run(&other) else {
+            observer
+                .warn(format!("cannot read {}, so it does not count as an earlier backup", other.display()));
+            continue;
+        };
+        let has_same_topics =
+            first.has_same_patterns(run) || first.topics.keys().any(|name| run.topics.contains_key(name));
+        if has_same_topics && other_origin(&first, run).is_none() && first.started_ms < Some(own_start_ms) {
+            candidates.push((first.started_ms, other));
+        }
+    }
+    candidates.into_iter().max().map(|(_, path)| path)
+}
+
+/// Lists the other files in the directory of `path` that have content, and a name that differs only in its numbers.
+fn files_of_series(path: &Path) -> Option<Vec<PathBuf>> {
+    let own_name = path.file_name()?.to_str()?;
+    let entries = path.with_file_name(".").read_dir().ok()?;
+    let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
+    let similar = names.filter(|name| name != own_name && without_numbers(name) == without_numbers(own_name));
+    Some(similar.map(|name| path.with_file_name(name)).filter(|other| has_content(other)).collect())
+}
+
+/// Returns the characters of a name, with one `None` for each number.
+fn without_numbers(name: &str) -> Vec<Option<char>> {
+    let mut characters: Vec<_> = name.chars().map(|c| (!c.is_ascii_digit()).then_some(c)).collect();
+    characters.dedup_by(|a, b| a.is_none() && b.is_none());
+    characters
+}
+
+/// Returns true for a regular file that is not empty.
+pub(super) fn has_content(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.is_file() && file.len() > 0)
+}
+
+/// Returns the reason why a run cannot follow the stored ones, if they have another cluster or other records.
+pub(super) fn other_origin(stored: &Contents, run: &Contents) -> Option<String> {
+    if stored.cluster_id != run.cluster_id {
+        Some("it has the topics of another cluster".to_owned())
+    } else if stored.selection == run.selection {
+        None
+    } else if stored.selection.is_empty() {
+        Some("it was written without --offset, --tail and --where".to_owned())
+    } else {
+        Some(format!("it was written with {}", stored.selection))
+    }
+}
+
+/// Reads the previous file. Damage is only a warning, because a new backup is then needed all the more.
+pub(super) async fn open(
+    path: &Path,
+    run: &Contents,
+    observer: &mut dyn Observer,
+) -> Result<Archive, OpsError> {
+    const HINT: &str = "name another file with --previous, or start a new chain with --previous none";
+
+    let name = path.display().to_string();
+    let file = File::open(path)
+        .map_err(|error| OpsError::usage(format!("cannot read {name}")).caused_by(error).hint(HINT))?;
+    if let Some(reason) = first_run(path).and_then(|first| other_origin(&first, run)) {
+        return Err(
+            OpsError::new(Kind::Refused, format!("cannot continue after {name}: {reason}")).hint(HINT)
+        );
+    }
+
+    let archive = Archive::salvage(file, &name, observer).await.map_err(|error| error.hint(HINT))?;
+    observer.note(format!("the previous backup is {name}"));
+    warn_each(observer, archive.damage().into_iter().map(|failure| failure.message));
+    Ok(archive)
+}
