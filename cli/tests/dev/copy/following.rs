@@ -53,9 +53,36 @@ fn retention_is_raised_with_yes_and_never_lowered() {
 }
 
 #[test]
+fn shorter_retention_of_the_target_stays_until_the_user_raises_it() {
+    let clusters = Clusters::up("");
+    let night = format!("{COPY} --verify --yes");
+    clusters.done("topic create orders -c old -p 1");
+    clusters.done("topic create orders -c new -p 1 -C retention.ms=1d");
+    for days in [7, 7, 30] {
+        clusters.done(&format!("topic config set orders retention.ms={days}d -c old --yes"));
+        clusters.says(
+            &night,
+            3,
+            &["retention.ms=86400000 instead", "`kr topic config set orders retention.ms="],
+        );
+    }
+    clusters.done(&format!("{night} --exclude-config retention.ms"));
+    assert_eq!(clusters.config("orders", "retention.ms"), "86400000");
+
+    clusters.says(&format!("{night} -C retention.ms=2592000000"), 0, &["now has retention.ms=2592000000"]);
+    clusters.done("topic config set orders retention.ms=-1 -c old --yes");
+    clusters.says(&night, 0, &["now has retention.ms=-1"]);
+
+    clusters.done("topic config set orders retention.ms=1d -c new --yes");
+    clusters.says(&night, 3, &["retention.ms=86400000 instead"]);
+}
+
+#[test]
 fn records_are_copied_although_the_target_rejects_a_change() {
     let clusters = Clusters::with_orders("");
-    clusters.done(&format!("{COPY} -C retention.ms=3600000"));
+    clusters.done("topic config set orders retention.ms=3600000 -c old --yes");
+    clusters.done(COPY);
+    clusters.done("topic config set orders retention.ms=-1 -c old --yes");
     clusters.produce("orders -c old -p 1", 10..11);
     clusters
         .done("dev fault add --name new --from kr --api IncrementalAlterConfigs --error POLICY_VIOLATION");

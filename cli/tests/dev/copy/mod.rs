@@ -1,6 +1,7 @@
 //! Tests of `kr copy` between two dev clusters, `old` and `new`.
 
 mod archives;
+mod chain;
 mod following;
 mod groups;
 mod life_cycle;
@@ -10,6 +11,7 @@ mod nights;
 mod random;
 mod rights;
 mod schemas;
+mod standby;
 mod targets;
 mod verify;
 

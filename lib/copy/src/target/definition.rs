@@ -5,12 +5,12 @@ use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::report::Failure;
 use kr_ops::topic::retention::{TopicConfigs, configs_to_keep_as_much, limit};
 use kr_text::count::counted;
-use kr_text::shell::{operand, option, word};
+use kr_text::shell::option;
 
 use super::ClusterCopy;
+use super::failures::set_config_command;
+use super::timestamps::TIMESTAMP_TYPE;
 use crate::losses::{Difference, difference};
-
-const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 
 fn topic_difference(name: &str, text: &str) -> Failure {
     difference(name, format!("topic \"{name}\" {text}"))
@@ -22,6 +22,11 @@ impl ClusterCopy {
         let described = &self.source.contents.topics[source];
         let mut wanted = described.effective_configs.clone();
         wanted.extend(described.configs.clone().unwrap_or_default());
+        self.with_config_options(wanted)
+    }
+
+    /// Applies `--exclude-config` and `-C` to configs of a source, and removes those of other vendors.
+    pub(super) fn with_config_options(&self, mut wanted: TopicConfigs) -> TopicConfigs {
         wanted.retain(|key, value| {
             !self.source.selection.excludes_config(key) && !is_foreign_config(key, value)
         });
@@ -37,14 +42,8 @@ impl ClusterCopy {
         }
 
         let mut found = Vec::new();
-        let accepts_append_time =
-            self.options.configs.get(TIMESTAMP_TYPE).is_some_and(|kind| kind == "LogAppendTime");
-        if has_append_time && !accepts_append_time {
-            let hint = format!(
-                "copy to a new topic with -C {TIMESTAMP_TYPE}=CreateTime, or accept this with -C {TIMESTAMP_TYPE}=LogAppendTime"
-            );
-            let failure = topic_difference(&topic.name, "has replaced the timestamps of the records");
-            found.push(Difference::Loss(failure.hint(hint)));
+        if has_append_time {
+            found.extend(self.replaced_timestamps(source));
         }
         if self.is_appended_to(source) {
             return found;
@@ -86,20 +85,25 @@ impl ClusterCopy {
         let actual = self.topics[source].planned_configs();
         let wanted = self.wanted_configs(source);
         let needed = configs_to_keep_as_much(&actual, &wanted);
+        // One command sets them all, because the end of compaction without a longer retention would delete records.
+        let raise = set_config_command(name, &needed);
 
         let mut found = Vec::new();
         for (key, value) in &wanted {
             let Some(own) = actual.get(key) else { continue };
+            if key == TIMESTAMP_TYPE && self.differs_to_keep_timestamps(source) {
+                continue;
+            }
+
             let exclude = option("--exclude-config", key);
             if let Some(needed) = needed.get(key) {
                 let text = format!(
                     "has {key}={own} instead of {needed}, so it deletes records earlier than its source"
                 );
-                let hint = format!("a copy with --yes changes that, and {exclude} accepts it");
+                let hint = format!("accept this with {exclude}, or run `{raise}`");
                 found.push(Difference::Loss(topic_difference(name, &text).hint(hint)));
             } else if !is_same_value(own, value) && !self.is_higher_default(source, key, &actual, &wanted) {
-                let set =
-                    format!("kr topic config set {} {}", operand(name), word(&format!("{key}={value}")));
+                let set = set_config_command(name, &TopicConfigs::from([(key.clone(), value.clone())]));
                 let hint = format!("accept this with {exclude}, or run `{set}`");
                 let text = format!("has {key}={own} instead of {value}");
                 found.push(Difference::Harmless(topic_difference(name, &text).hint(hint)));

@@ -4,28 +4,57 @@ use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::{Error, ErrorCode};
 use kr_ops::error::Kind;
 use kr_ops::report::Failure;
+use kr_ops::topic::retention::TopicConfigs;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
-use kr_text::shell::{operand, option};
+use kr_text::shell::{operand, option, word};
+
+/// Returns the advice for a target topic whose copy cannot continue. It may have records that the source no longer has.
+pub(super) fn repair_steps(topic: &str) -> String {
+    let archive = option("--to-archive", &format!("before-repair-{topic}.kra"));
+    let topic = operand(topic);
+    format!(
+        "save the target topic with `kr copy {topic} {archive}`, delete it with `kr topic delete {topic}`, and copy again"
+    )
+}
+
+/// Returns the command that sets configs of a target topic.
+pub(super) fn set_config_command(topic: &str, configs: &TopicConfigs) -> String {
+    let pairs: Vec<String> = configs.iter().map(|(key, value)| word(&format!("{key}={value}"))).collect();
+    format!("kr topic config set {} {}", operand(topic), pairs.join(" "))
+}
 
 /// Returns the failure for a target with records from elsewhere.
 pub(super) fn other_records(topic: &str) -> Failure {
     let message = format!(
         "did not copy to topic \"{topic}\": it has records that this copy has not written, or its source was created again"
     );
-    let hint = "delete it, use --as for another name, or use --append to write after them, which duplicates those that the source has too; \
-                an earlier copy continues with the same --offset, --tail and --where, and with its progress files or Read on the target";
+    let hint = format!(
+        "use --as for another name, or use --append to write after them, which duplicates those that the source has too; \
+         an earlier copy continues with the same --offset, --tail and --where, and with its progress files or Read on the target; \
+         if the source was created again, {}",
+        repair_steps(topic)
+    );
     Failure { kind: Kind::Refused, ..Failure::new("TARGET_NOT_EMPTY", topic, message).hint(hint) }
 }
 
-/// Returns the failure for a target with fewer partitions than its source.
+/// Returns the failure for a target whose source has got more partitions.
 pub(super) fn too_few_partitions(topic: &str, has: i32, needs: i32) -> Failure {
     let message = format!("topic \"{topic}\" has {}, and its source {needs}", counted(has, "partition"));
-    let hint = format!(
-        "a copy with --yes and without --append adds them, as does `kr topic add-partitions {} {needs}`",
-        operand(topic)
-    );
+    let hint =
+        format!("a copy with --yes adds them, as does `kr topic add-partitions {} {needs}`", operand(topic));
     Failure::new("TOO_FEW_PARTITIONS", topic, message).hint(hint)
+}
+
+/// Returns the failure for a target that gets no records, because it has too few partitions for them.
+pub(super) fn cannot_fit(topic: &str, has: i32, needs: i32) -> Failure {
+    let failure = too_few_partitions(topic, has, needs);
+    let topic = operand(topic);
+    let hint = format!(
+        "run `kr topic add-partitions {topic} {needs}`; to keep fewer partitions, consume the source with -J, \
+         and pipe that into `kr produce {topic} -J --ignore partition`"
+    );
+    Failure { message: format!("{}, so nothing was copied to it", failure.message), ..failure.hint(hint) }
 }
 
 /// Returns the failure for a target that lacks records that it has acknowledged.
@@ -35,7 +64,7 @@ pub(super) fn lost_records(target: &TopicPartition) -> Failure {
         target.to_string(),
         format!("{target} has lost records that were copied to it"),
     )
-    .hint("delete the target topic, and copy again")
+    .hint(repair_steps(&target.topic))
 }
 
 /// Returns the failure for records that belong before those in the target.

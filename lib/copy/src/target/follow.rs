@@ -1,6 +1,9 @@
 //! Lets existing targets follow their sources: they get added partitions, and configs with which they keep as much.
 //!
-//! Nothing here makes a target keep less, because a mistake in the source must not reach its backup.
+//! Nothing here makes a target keep less, because a mistake in the source must not reach its backup. A target that
+//! already kept less stays as it is, because its owner may want that.
+
+use std::collections::BTreeSet;
 
 use kr_client::admin::{ConfigEdit, ConfigTarget};
 use kr_ops::change::{Change, PartitionIncrease};
@@ -11,7 +14,8 @@ use kr_ops::send::{Target, alter_topics};
 use kr_ops::topic::retention::{TopicConfigs, configs_to_keep_as_much, limit};
 
 use super::ClusterCopy;
-use super::failures::too_few_partitions;
+use super::failures::{cannot_fit, too_few_partitions};
+use super::timestamps::{TIMESTAMP_TYPE, create_time};
 use super::topics::TargetTopic;
 use crate::losses::Difference;
 
@@ -35,18 +39,42 @@ impl TargetTopic {
 }
 
 impl ClusterCopy {
+    /// Gives up the topics whose first copy has records in partitions that the target lacks.
+    pub(super) fn drop_topics_that_cannot_fit(&mut self) {
+        // Without the progress files, only the other topics show that an empty target is part of an earlier copy.
+        let is_later_run = self.topics.values().any(|topic| topic.is_continued);
+        if self.options.only_compares || (is_later_run && self.options.follows_source) {
+            return;
+        }
+
+        let mut refused = Vec::new();
+        for (name, topic) in self.topics.iter().filter(|(_, topic)| !topic.is_continued) {
+            let described = &self.source.contents.topics[name];
+            if described.offsets.range(topic.partitions..).any(|(_, offsets)| !offsets.is_empty()) {
+                refused.push((name.clone(), cannot_fit(&topic.name, topic.partitions, described.partitions)));
+            }
+        }
+        for (name, failure) in refused {
+            self.drop_topic(&name, failure);
+        }
+    }
+
     /// Plans the changes that are allowed, and reports what the targets lack without the others.
     pub(super) fn plan_following(&mut self, observer: &mut dyn Observer) {
         let existing = self.topics.iter().filter(|(_, topic)| topic.new.is_none());
         let names: Vec<String> = existing.map(|(name, _)| name.clone()).collect();
         // With --append, the topic is not meant to be like the source.
         let follows = self.options.follows_source && !self.options.appends && !self.options.only_compares;
+        let left = self.ranges().into_iter().filter(|(_, range)| !range.is_empty());
+        let with_records: BTreeSet<_> = left.map(|(partition, _)| partition.topic).collect();
 
         let mut differences = Vec::new();
         for name in &names {
             if follows {
-                let following = self.needed_changes(name);
-                self.topics.get_mut(name).expect("the topic exists").following = following;
+                let following = self.needed_changes(name, with_records.contains(name.as_str()));
+                let topic = self.topics.get_mut(name).expect("the topic exists");
+                topic.gets_create_time = following.configs.contains_key(TIMESTAMP_TYPE);
+                topic.following = following;
             } else {
                 differences.extend(self.leave_out_missing_partitions(name));
             }
@@ -58,11 +86,40 @@ impl ClusterCopy {
         warn_each(observer, names.iter().filter_map(|name| self.unused_options(name)));
     }
 
-    fn needed_changes(&self, name: &str) -> Following {
+    /// Returns true if the target of a source topic is known to keep as much as a source with these configs.
+    fn keeps_as_much(&self, name: &str, source_configs: &TopicConfigs) -> bool {
+        let own = &self.topics[name].configs;
+        let wanted = self.with_config_options(source_configs.clone());
+        !own.is_empty() && !source_configs.is_empty() && configs_to_keep_as_much(own, &wanted).is_empty()
+    }
+
+    /// Notes the configs of the sources for the next run. A raise that the target has not followed stays pending.
+    pub(super) fn record_source_configs(&mut self) {
+        for (name, described) in &self.source.contents.topics {
+            let Some(topic) = self.topics.get(name) else { continue };
+            let is_first = topic.progress.state.source_configs.is_empty();
+            if is_first || self.keeps_as_much(name, &described.effective_configs) {
+                let topic = self.topics.get_mut(name).expect("the topic exists");
+                topic.progress.record_source_configs(&described.effective_configs);
+            }
+        }
+    }
+
+    fn needed_changes(&self, name: &str, gets_records: bool) -> Following {
         let topic = &self.topics[name];
         let described = &self.source.contents.topics[name];
         let wanted = self.wanted_configs(name);
-        let mut configs = configs_to_keep_as_much(&topic.configs, &wanted);
+
+        // Unless the source has raised its retention, only -C raises that of the target.
+        let has_kept_as_much = self.keeps_as_much(name, &topic.progress.state.source_configs);
+        let to_keep =
+            if has_kept_as_much { wanted.clone() } else { self.with_config_options(topic.configs.clone()) };
+        let mut configs = configs_to_keep_as_much(&topic.configs, &to_keep);
+
+        // A topic that was switched back after a cut-over gets no further records.
+        if gets_records && self.needs_create_time(&topic.configs) {
+            configs.extend(create_time());
+        }
 
         // A target that rejects larger batches would stop the copy.
         let is_set_in_source =

@@ -8,9 +8,11 @@ mod failures;
 mod follow;
 mod group_plan;
 mod groups;
+mod new_partitions;
 mod progress;
 mod resume;
 mod subjects;
+mod timestamps;
 mod tombstones;
 mod topics;
 mod verify;
@@ -35,7 +37,9 @@ use kr_text::count::counted;
 use kr_wire::ids::ProducerId;
 use tokio::time::Instant;
 
+use self::failures::repair_steps;
 pub use self::group_plan::NOT_CONFIRMED;
+use self::new_partitions::SeenTopics;
 use self::progress::{Entry, PartitionProgress};
 use self::topics::TargetTopic;
 use crate::compare::Rules;
@@ -89,6 +93,9 @@ pub struct ClusterCopy {
     logs: Ranges,
     /// Source partitions whose progress was found in the target, and not in a file.
     discovered: BTreeSet<TopicPartition>,
+    seen_topics: Option<SeenTopics>,
+    /// Source partitions that are new since the previous run, and have no target yet.
+    new_partitions: BTreeSet<TopicPartition>,
     /// Source topics that may have lost tombstones, and whose targets cannot be read.
     unchecked_for_tombstones: BTreeSet<Arc<str>>,
     has_registry: bool,
@@ -117,6 +124,8 @@ impl ClusterCopy {
             topics: BTreeMap::new(),
             logs: Ranges::new(),
             discovered: BTreeSet::new(),
+            seen_topics: None,
+            new_partitions: BTreeSet::new(),
             unchecked_for_tombstones: BTreeSet::new(),
             has_registry: registry.is_some(),
             planned_at: Instant::now(),
@@ -125,11 +134,14 @@ impl ClusterCopy {
             tally,
             undo: Vec::new(),
         };
+        copy.seen_topics = copy.read_seen_topics()?;
         copy.plan_topics(observer).await?;
         copy.plan_schemas(registry, observer).await?;
         copy.plan_resume(observer).await?;
+        copy.drop_topics_that_cannot_fit();
         // The steps above drop the topics that cannot be copied.
         copy.source.contents.topics.retain(|name, _| copy.topics.contains_key(name));
+        copy.plan_new_partitions();
         copy.plan_following(observer);
         copy.source.contents.drop_other_offsets();
 
@@ -158,9 +170,11 @@ impl ClusterCopy {
         let mut ranges = self.source.contents.ranges();
         ranges.retain(|partition, range| {
             let Some(topic) = self.topics.get(&*partition.topic) else { return false };
-            let progress = topic.progress.state.partitions.get(&partition.partition.0);
-            range.start =
-                progress.map_or(range.start, |progress| self.source.continue_at(range, progress.next));
+            if let Some(progress) = topic.progress.state.partitions.get(&partition.partition.0) {
+                range.start = self.source.continue_at(range, progress.next);
+            } else if self.new_partitions.contains(partition) {
+                range.start = 0;
+            }
             !self.tally.failed.contains(partition)
         });
         ranges
@@ -229,7 +243,16 @@ impl ClusterCopy {
 
     /// Returns the planned or copied topics, with all failures so far.
     pub fn report(&self) -> Report<TopicCopy> {
-        self.tally.report()
+        let mut report = self.tally.report();
+        // The source reports its losses without knowing the target, on which the repair depends.
+        for failure in report.failures.iter_mut().filter(|failure| failure.name == "SOURCE_TRUNCATED") {
+            let partition =
+                self.tally.failed.iter().find(|partition| partition.to_string() == failure.target);
+            if let Some(topic) = partition.and_then(|partition| self.topics.get(&*partition.topic)) {
+                failure.hint = Some(repair_steps(&topic.name));
+            }
+        }
+        report
     }
 
     /// Makes the copy. A topic, partition or group that fails does not stop the others.
@@ -245,6 +268,8 @@ impl ClusterCopy {
             self.resume(self.existing_partitions(), observer).await?;
         }
         self.follow_source(observer).await?;
+        self.record_source_configs();
+        self.report_timestamp_types(observer);
 
         let ranges = self.ranges();
         self.report_schemas(observer);
@@ -261,7 +286,8 @@ impl ClusterCopy {
         }
 
         self.commit_offsets(observer).await?;
-        self.topics.values_mut().try_for_each(|topic| topic.with_progress(|progress| progress.sync()))
+        self.topics.values_mut().try_for_each(|topic| topic.with_progress(|progress| progress.sync()))?;
+        self.write_seen_topics()
     }
 
     /// Tells the journal how many records the new topics have got, so that an undo can see if others have written since.

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use kr_client::file_lock::LockableFile;
 use kr_client::private_file::{ExistingFile, open_private};
 use kr_client::produce::Sequence;
+use kr_ops::topic::retention::TopicConfigs;
 use kr_wire::ids::ProducerId;
 use serde::{Deserialize, Serialize};
 
@@ -68,8 +69,14 @@ impl CopyIdentity {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Entry {
-    /// First line, and the line at which the format changes.
-    Copy { format: String, of: CopyIdentity, target_topic_id: Option<String> },
+    /// First line, and the line at which the format or the configs of the source change.
+    Copy {
+        format: String,
+        of: CopyIdentity,
+        target_topic_id: Option<String>,
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        source_configs: TopicConfigs,
+    },
     /// The partition continues at these offsets.
     At { partition: i32, source: i64, target: i64 },
     /// The source has this leader epoch at the start of a run.
@@ -167,6 +174,8 @@ impl PartitionProgress {
 pub(super) struct TopicProgress {
     is_format_1: bool,
     pub target_topic_id: Option<String>,
+    /// Effective configs of the source when the target last kept as much, or else at the first run. Empty if unknown.
+    pub source_configs: TopicConfigs,
     pub partitions: BTreeMap<i32, PartitionProgress>,
     /// Group, partition and offset of all commits.
     pub commits: BTreeSet<(String, i32, i64)>,
@@ -185,7 +194,8 @@ impl TopicProgress {
             Entry::Copy { format, .. } if format != FORMAT && format != FORMAT_1 => {
                 return Err(io::Error::new(io::ErrorKind::InvalidData, "it needs a newer release of kr"));
             }
-            Entry::Copy { format, target_topic_id, .. } => {
+            Entry::Copy { format, target_topic_id, source_configs, .. } => {
+                self.source_configs = source_configs;
                 self.is_format_1 = format == FORMAT_1;
                 self.target_topic_id = target_topic_id;
             }
@@ -353,7 +363,21 @@ impl ProgressFile {
     }
 
     fn record_format(&mut self, target_topic_id: Option<String>) {
-        self.record(Entry::Copy { format: FORMAT.to_owned(), of: self.identity.clone(), target_topic_id });
+        let source_configs = self.state.source_configs.clone();
+        self.record(Entry::Copy {
+            format: FORMAT.to_owned(),
+            of: self.identity.clone(),
+            target_topic_id,
+            source_configs,
+        });
+    }
+
+    /// Notes the effective configs of the source, if they have changed.
+    pub fn record_source_configs(&mut self, configs: &TopicConfigs) {
+        if self.state.source_configs != *configs {
+            self.state.source_configs.clone_from(configs);
+            self.record_format(self.state.target_topic_id.clone());
+        }
     }
 
     /// Adds an entry.

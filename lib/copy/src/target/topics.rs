@@ -18,9 +18,10 @@ use kr_ops::topic::retention::{CLEANUP_POLICY, TopicConfigs, configs_to_keep_as_
 use kr_text::count::counted;
 use rustix::io::Errno;
 
-use super::failures::{not_created, too_few_partitions};
+use super::failures::{cannot_fit, not_created};
 use super::follow::Following;
 use super::progress::{CopyIdentity, ProgressFile};
+use super::timestamps::create_time;
 use super::{ClusterCopy, TOPIC_PLACEHOLDER};
 
 /// Topic in the target.
@@ -36,6 +37,8 @@ pub(super) struct TargetTopic {
     /// Configs of an existing topic with their sources.
     pub config_entries: Vec<ConfigEntry>,
     pub following: Following,
+    /// True if this run gives it `CreateTime` instead of `LogAppendTime`.
+    pub gets_create_time: bool,
     /// True if it exists with another replication factor than the user has asked for.
     pub has_other_replicas: bool,
     /// True if it has records that this copy has not written.
@@ -103,6 +106,11 @@ fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
             format!("another process is making the same copy to topic \"{topic}\""),
         );
     }
+    unusable_progress(path, error)
+}
+
+/// Returns the error for a file of the progress directory that cannot be read or written.
+pub(super) fn unusable_progress(path: &Path, error: io::Error) -> OpsError {
     let hint = match Errno::from_io_error(&error) {
         Some(Errno::MFILE) => {
             "each topic keeps one file open: raise `ulimit -n`, or copy fewer topics at once"
@@ -192,6 +200,7 @@ impl ClusterCopy {
                 configs: TopicConfigs::new(),
                 config_entries: Vec::new(),
                 following: Following::default(),
+                gets_create_time: false,
                 has_other_replicas: false,
                 has_other_records: false,
                 is_continued: false,
@@ -246,7 +255,9 @@ impl ClusterCopy {
             for (name, result) in self.client.create_topics(&new_topics, validate_only).await? {
                 let Some(source) = by_target.get(&name) else { continue };
                 let is_changed = match result {
-                    Ok(created) => self.add_retention_of_source(source, created.configs),
+                    Ok(created) => {
+                        self.add_retention_of_source(source, created.configs) || self.add_create_time(source)
+                    }
                     Err(error) => self.adapt_or_drop(source, &error, brokers, &mut warnings),
                 };
                 if is_changed {
@@ -274,6 +285,21 @@ impl ClusterCopy {
         let is_changed = !retention.is_empty();
         new.configs.extend(retention);
         is_changed
+    }
+
+    /// Lets a valid new topic keep the timestamps of its records. Returns true if that changes the definition.
+    fn add_create_time(&mut self, source: &str) -> bool {
+        let is_needed = self.needs_create_time(&self.topics[source].configs);
+        let Some(TargetTopic { new: Some(new), gets_create_time, .. }) = self.topics.get_mut(source) else {
+            return false;
+        };
+        if !is_needed || *gets_create_time {
+            return false;
+        }
+
+        *gets_create_time = true;
+        new.configs.extend(create_time());
+        true
     }
 
     /// Changes a new topic that the cluster has rejected, and returns true. If no change can help, drops it instead.
@@ -350,7 +376,7 @@ impl ClusterCopy {
                     Failure { kind: Kind::Refused, ..Failure::new("REFUSED", name, message) },
                 );
             } else if has < needs && self.options.appends {
-                self.drop_topic(source, too_few_partitions(name, has, needs));
+                self.drop_topic(source, cannot_fit(name, has, needs));
             } else if has > needs {
                 warnings.push(format!(
                     "topic \"{name}\" has {has} partitions, and its source {needs}: producers will put the same keys into other partitions"
