@@ -1,12 +1,17 @@
 //! Lines of `kr decode` that are not records: batches, entries of indexes, and the state of producers.
 
-use kr_log::inspect::{self, FileBatch, IndexEntries, InspectError};
+use std::io::Read;
+
+use kr_log::inspect::{self, Entries, FileBatch, InspectError};
 use kr_wire::batch::{Batch, TimestampType};
 use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
 use kr_wire::ids::Offset;
-use kr_wire::producer_snapshot::{self, ProducerEntry};
+use kr_wire::producer_snapshot::ProducerEntry;
 use serde_json::{Value, json};
+
+/// Number of records of a control batch that are decoded. Kafka writes only a few.
+const CONTROLS_MAX: usize = 100;
 
 /// Returns the fields of a batch.
 pub(super) fn of_batch(batch: &FileBatch) -> Value {
@@ -39,6 +44,7 @@ pub(super) fn controls(batch: &FileBatch) -> Vec<Option<ControlRecord>> {
     };
     payload
         .records()
+        .take(CONTROLS_MAX)
         .map(|record| record.ok().and_then(|record| ControlRecord::decode(record.key, record.value).ok()))
         .collect()
 }
@@ -61,43 +67,36 @@ fn control_name(record: Option<ControlRecord>) -> String {
     }
 }
 
-pub(super) fn of_offset_index(file: &[u8], base: Offset) -> IndexEntries<Value> {
-    let (entries, damage) = inspect::offset_index(file, base);
-    (
-        entries
-            .into_iter()
-            .map(|(offset, position)| json!({"offset": offset.0, "position": position}))
-            .collect(),
-        damage,
+pub(super) fn of_offset_index(file: Box<dyn Read>, base: Offset) -> Entries<Value> {
+    as_fields(
+        inspect::offset_index(file, base),
+        |(offset, position)| json!({"offset": offset.0, "position": position}),
     )
 }
 
-pub(super) fn of_time_index(file: &[u8], base: Offset) -> IndexEntries<Value> {
-    let (entries, damage) = inspect::time_index(file, base);
-    (
-        entries
-            .into_iter()
-            .map(|(timestamp, offset)| json!({"timestamp": timestamp, "offset": offset.0}))
-            .collect(),
-        damage,
+pub(super) fn of_time_index(file: Box<dyn Read>, base: Offset) -> Entries<Value> {
+    as_fields(
+        inspect::time_index(file, base),
+        |(timestamp, offset)| json!({"timestamp": timestamp, "offset": offset.0}),
     )
 }
 
-pub(super) fn of_transaction_index(file: &[u8]) -> IndexEntries<Value> {
-    let (entries, damage) = inspect::transaction_index(file);
-    let fields = entries.into_iter().map(|aborted| {
+pub(super) fn of_transaction_index(file: Box<dyn Read>) -> Entries<Value> {
+    as_fields(inspect::transaction_index(file), |aborted| {
         json!({
             "producer_id": aborted.producer.0,
             "first_offset": aborted.first_offset.0,
             "last_offset": aborted.last_offset.0,
             "last_stable_offset": aborted.last_stable_offset.0,
         })
-    });
-    (fields.collect(), damage)
+    })
 }
 
-/// One checksum covers the whole file, so no part of a damaged one is intact.
-pub(super) fn of_producer_snapshot(file: &[u8]) -> IndexEntries<Value> {
+fn as_fields<T: 'static>(entries: Entries<T>, fields: fn(T) -> Value) -> Entries<Value> {
+    Box::new(entries.map(move |entry| entry.map(fields)))
+}
+
+pub(super) fn of_producer_snapshot(file: Box<dyn Read>) -> Result<Entries<Value>, InspectError> {
     let fields = |producer: ProducerEntry| {
         json!({
             "producer_id": producer.producer_id.0,
@@ -109,8 +108,5 @@ pub(super) fn of_producer_snapshot(file: &[u8]) -> IndexEntries<Value> {
             "transaction_start": producer.current_txn_first_offset.map(|offset| offset.0),
         })
     };
-    match producer_snapshot::decode(file) {
-        Ok(producers) => (producers.into_iter().map(fields).collect(), None),
-        Err(error) => (Vec::new(), Some(InspectError::Damaged { position: 0, reason: error.to_string() })),
-    }
+    Ok(Box::new(inspect::producer_snapshot(file)?.into_iter().map(fields).map(Ok)))
 }

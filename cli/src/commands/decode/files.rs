@@ -1,7 +1,6 @@
 //! `kr decode FILE`: prints segments, indexes and snapshots. Files are only opened for reading, and no cluster is needed.
 
-use std::fs::{self, File};
-use std::io::BufReader;
+use std::fs::File;
 use std::path::Path;
 
 use jiff::Timestamp;
@@ -26,8 +25,6 @@ use crate::inputs::record_options::filter;
 use crate::inputs::record_options::schemas::DecodeFlags;
 use crate::inputs::record_options::window::{self, Until, Window};
 
-const READ_BUFFER_BYTES: usize = 256 * 1024;
-
 /// Runs `kr decode` for files. A damaged one does not stop the others.
 pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut files = Vec::new();
@@ -36,31 +33,27 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let mut printer = Printer::new(args, &files, context).await?;
 
-    let mut exit = Exit::DONE;
     for file in &files {
         let outcome = if file.kind.has_batches() {
             printer.print_batches(file, context).await
         } else {
             printer.print_entries(file, context)
         };
+        let outcome = printer.report_damage(file, outcome, context);
         let flushed = printer.flush(context).map_err(FileError::Output);
 
         match outcome.and(flushed) {
             Ok(()) => {}
-            Err(FileError::Output(error)) if error.kind == Kind::ClosedPipe => return Ok(exit),
+            Err(FileError::Output(error)) if error.kind == Kind::ClosedPipe => return Ok(printer.exit),
             Err(FileError::Output(error)) => return Err(error),
-            Err(FileError::Input(InspectError::Io(error))) => {
+            Err(FileError::Input(error)) => {
                 return Err(CliError::failed(format!("cannot read {}", file.path.display())).caused_by(error));
-            }
-            Err(FileError::Input(damage)) => {
-                context.warn(&format!("error: {} is {damage}", file.path.display()));
-                exit = Exit::CONDITION;
             }
         }
     }
 
     printer.summarize(context);
-    Ok(exit)
+    Ok(printer.exit)
 }
 
 /// Reason why a file was not printed to its end.
@@ -83,6 +76,7 @@ struct Printer<'a> {
     names_files: bool,
     /// True if the transactions in the files include aborted ones.
     has_aborts: bool,
+    exit: Exit,
 }
 
 impl<'a> Printer<'a> {
@@ -114,23 +108,54 @@ impl<'a> Printer<'a> {
         let options =
             args.schemas.decoder_options(DecodeFlags { decode: false, raw: false }, false, context).await?;
         records.decoder = RecordDecoder::new(options);
-        Ok(Self { args, window, records, lines: 0, names_files: files.len() > 1, has_aborts: false })
+        Ok(Self {
+            args,
+            window,
+            records,
+            lines: 0,
+            names_files: files.len() > 1,
+            has_aborts: false,
+            exit: Exit::DONE,
+        })
     }
 
     fn is_complete(&self) -> bool {
         self.args.count.is_some_and(|limit| self.lines + self.records.count() >= limit)
     }
 
+    /// Prints the damage in an outcome after the records that precede it, and returns any other error.
+    fn report_damage(
+        &mut self,
+        file: &LogFile,
+        outcome: Result<(), FileError>,
+        context: &mut Context,
+    ) -> Result<(), FileError> {
+        let Err(FileError::Input(damage @ InspectError::Damaged { .. })) = outcome else { return outcome };
+
+        let flushed = self.flush(context);
+        context.warn(&format!("error: {} is {damage}", file.path.display()));
+        self.exit = Exit::CONDITION;
+        Ok(flushed?)
+    }
+
     /// Prints the selected batches of a segment or snapshot, or their records, and notes in `has_aborts` if a transaction was
     /// aborted. A snapshot without its footer counts as damaged.
     async fn print_batches(&mut self, file: &LogFile, context: &mut Context) -> Result<(), FileError> {
         let opened = File::open(&file.path).map_err(InspectError::Io)?;
-        let mut reader = BatchReader::new(Box::new(BufReader::with_capacity(READ_BUFFER_BYTES, opened)));
+        let mut reader = BatchReader::new(Box::new(opened));
         let mut has_footer = false;
 
         while !self.is_complete()
-            && let Some(batch) = reader.next_batch()?
+            && let Some(batch) = reader.next_batch().transpose()
         {
+            let batch = match batch {
+                Ok(batch) => batch,
+                Err(error) => {
+                    self.report_damage(file, Err(error.into()), context)?;
+                    continue;
+                }
+            };
+
             let is_control = batch.header.attributes.is_control();
             if is_control {
                 let controls = entries::controls(&batch);
@@ -142,7 +167,8 @@ impl<'a> Printer<'a> {
             if self.args.batches {
                 self.print_line(file, entries::of_batch(&batch), context)?;
             } else if !is_control {
-                self.print_records(file, &selected, batch.position, context).await?;
+                let outcome = self.print_records(file, &selected, batch.position, context).await;
+                self.report_damage(file, outcome, context)?;
             }
         }
 
@@ -215,7 +241,7 @@ impl<'a> Printer<'a> {
     }
 
     fn print_entries(&mut self, file: &LogFile, context: &mut Context) -> Result<(), FileError> {
-        let content = fs::read(&file.path).map_err(InspectError::Io)?;
+        let content = Box::new(File::open(&file.path).map_err(InspectError::Io)?);
         let mut base = || {
             file.base_offset().unwrap_or_else(|| {
                 context.warn(&format!(
@@ -225,23 +251,24 @@ impl<'a> Printer<'a> {
                 Offset::ZERO
             })
         };
-        let (entries, damage) = match file.kind {
-            FileKind::OffsetIndex => entries::of_offset_index(&content, base()),
-            FileKind::TimeIndex => entries::of_time_index(&content, base()),
-            FileKind::TransactionIndex => entries::of_transaction_index(&content),
-            _ => entries::of_producer_snapshot(&content),
+        let entries = match file.kind {
+            FileKind::OffsetIndex => entries::of_offset_index(content, base()),
+            FileKind::TimeIndex => entries::of_time_index(content, base()),
+            FileKind::TransactionIndex => entries::of_transaction_index(content),
+            _ => entries::of_producer_snapshot(content)?,
         };
 
-        if entries.is_empty() && damage.is_none() {
+        let mut entries = entries.peekable();
+        if entries.peek().is_none() {
             context.note(&format!("{} has no entries", file.path.display()));
         }
         for entry in entries {
             if self.is_complete() {
                 return Ok(());
             }
-            self.print_line(file, entry, context)?;
+            self.print_line(file, entry?, context)?;
         }
-        damage.map_or(Ok(()), |damage| Err(damage.into()))
+        Ok(())
     }
 
     fn print_line(
