@@ -110,7 +110,50 @@ fn analysis_counts_its_sample_and_says_what_that_is() {
         [0, 1].map(|index| sampled["partitions"][index]["sampled_records"].as_u64()),
         [Some(9), Some(1)]
     );
-    assert!(run(&user, "topic analyze orders -n 10").contains("in the newest 10 offsets"));
+    assert!(run(&user, "topic analyze orders -n 10").contains("in 10 of the newest offsets"));
+}
+
+#[test]
+fn rate_covers_only_the_time_for_which_records_are_known() {
+    let user = start("-n 1 --topic orders:3");
+    write(&user, "orders -p 0 -T -6d", "a\n");
+    write(&user, "orders -p 1 -T -2d", "a\n");
+    write(&user, "orders -p 2 -T -3d", "a\nb\n");
+    run(&user, "topic trim orders -p 2 --to 1 --yes");
+
+    for (window, expected_days) in [("30d", [6, 6, 3]), ("5d", [5, 5, 3])] {
+        let analysis = user.item(&words(&format!("topic analyze orders --window {window}")));
+        let seconds = [0, 1, 2].map(|index| analysis["partitions"][index]["rate_seconds"].as_f64().unwrap());
+        assert_eq!(seconds.map(|seconds| seconds as u64 / 86_400), expected_days);
+
+        let rate = analysis["partitions"][2]["offsets_per_second"].as_f64().unwrap();
+        assert!((rate * seconds[2] - 1.0).abs() < 0.001, "{analysis}");
+    }
+}
+
+#[test]
+fn sample_reaches_back_over_offsets_without_records() {
+    let user = start("-n 1 --topic orders:1");
+    write(&user, "orders --transactional-id t", "a\nb\n");
+    // The next transaction begins only after the marker of the first, which is then the newest offset.
+    run(&user, "topic create other");
+    write(&user, "other --transactional-id t", "c\n");
+
+    let sample = &user.item(&words("topic analyze orders -n 1"))["sample"];
+    assert_eq!(
+        (&sample["records"], &sample["offsets"], &sample["complete"]),
+        (&json!(2), &json!(3), &json!(true))
+    );
+}
+
+#[test]
+fn long_values_have_no_schema_id_but_frames_of_their_size_have_one() {
+    let user = start("-n 1 --topic mixed:1");
+    write(&user, "mixed --value-type long", "1700000000000\n5000000000\n");
+    write(&user, "mixed -f %v{hex}\\n", "0000000007046162\n00000000070261\n");
+
+    let analysis = user.item(&words("topic analyze mixed"));
+    assert_eq!(analysis["schema_ids"], json!([{"field": "value", "id": "7", "records": 2}]));
 }
 
 #[test]
@@ -147,7 +190,7 @@ fn frame_of_glue_is_decoded_with_a_schema_file() {
 }
 
 #[test]
-fn files_are_decoded_without_a_cluster_up_to_their_damage() {
+fn files_are_decoded_without_a_cluster_around_their_damage() {
     let user = start("-n 1 --topic orders:1");
     write(&user, "orders -z zstd", "a\nb\n");
     write(&user, "orders --transactional-id t", "c\n");
@@ -176,4 +219,12 @@ fn files_are_decoded_without_a_cluster_up_to_their_damage() {
         "{output:?}"
     );
     assert_eq!(fs::read(&copy).unwrap(), bytes);
+
+    let mut bytes = fs::read(&segment).unwrap();
+    let first_timestamp = 30;
+    bytes[first_timestamp] ^= 1;
+    fs::write(&copy, &bytes).unwrap();
+
+    let output = user.kr(&["decode", copy.to_str().unwrap()]);
+    assert!(output.status.code() == Some(3) && text(&output.stdout).ends_with("c\nd\n"), "{output:?}");
 }

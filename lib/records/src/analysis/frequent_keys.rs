@@ -9,11 +9,10 @@ use std::hash::{BuildHasherDefault, Hasher};
 use kr_wire::ids::PartitionId;
 use twox_hash::XxHash3_64;
 
-/// Number of different keys up to which all counts are exact. The table then has about 7 MB.
-pub const EXACT_KEYS_MAX: usize = 50_000;
+use super::key_excerpt::KeyExcerpt;
 
-/// Number of bytes of a key that are kept, to show it.
-const START_BYTES: usize = 72;
+/// Number of different keys up to which all counts are exact. The table then has about 8 MB.
+pub const EXACT_KEYS_MAX: usize = 50_000;
 
 /// Counters of the keys that may be frequent.
 #[derive(Debug, Default)]
@@ -30,17 +29,14 @@ struct Counter {
     /// Records that it may have had before.
     missed_max: u64,
     partition: PartitionId,
-    length: u32,
-    start: [u8; START_BYTES],
+    key: KeyExcerpt,
 }
 
 /// Key that occurs more than once, and more often than any key whose count was lost.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FrequentKey {
-    /// The key, or the start of a long one.
-    pub start: Vec<u8>,
-    /// True if the key is longer than its start.
-    pub is_cut: bool,
+    /// The key, or parts of a long one.
+    pub key: KeyExcerpt,
     /// Partition of its first counted record.
     pub partition: PartitionId,
     /// Number of its records, at least.
@@ -61,12 +57,8 @@ impl FrequentKeys {
         if self.counters.len() == EXACT_KEYS_MAX {
             self.drop_lighter_half();
         }
-        let mut start = [0; START_BYTES];
-        let kept = key.len().min(START_BYTES);
-        start[..kept].copy_from_slice(&key[..kept]);
-        let length = u32::try_from(key.len()).unwrap_or(u32::MAX);
-        self.counters
-            .insert(hash, Counter { seen: 1, missed_max: self.dropped_max, partition, length, start });
+        let key = KeyExcerpt::new(key);
+        self.counters.insert(hash, Counter { seen: 1, missed_max: self.dropped_max, partition, key });
     }
 
     fn drop_lighter_half(&mut self) {
@@ -90,19 +82,14 @@ impl FrequentKeys {
         let noise = self.dropped_max.max(1);
         let mut frequent: Vec<&Counter> =
             self.counters.values().filter(|counter| counter.seen > noise).collect();
-        frequent.sort_unstable_by(|one, other| {
-            other.seen.cmp(&one.seen).then_with(|| one.start.cmp(&other.start))
-        });
+        frequent
+            .sort_unstable_by(|one, other| other.seen.cmp(&one.seen).then_with(|| one.key.cmp(&other.key)));
 
-        let key = |counter: &Counter| {
-            let length = counter.length as usize;
-            FrequentKey {
-                start: counter.start[..length.min(START_BYTES)].to_vec(),
-                is_cut: length > START_BYTES,
-                partition: counter.partition,
-                records: counter.seen,
-                records_max: counter.weight(),
-            }
+        let key = |counter: &Counter| FrequentKey {
+            key: counter.key,
+            partition: counter.partition,
+            records: counter.seen,
+            records_max: counter.weight(),
         };
         frequent.into_iter().take(count).map(key).collect()
     }
@@ -145,8 +132,11 @@ mod tests {
     #[test]
     fn few_keys_are_counted_exactly() {
         let frequent = counted("a b a c b a".split(' ').map(str::to_owned));
-        let top: Vec<_> =
-            frequent.top(5).into_iter().map(|key| (key.start, key.records, key.records_max)).collect();
+        let top: Vec<_> = frequent
+            .top(5)
+            .into_iter()
+            .map(|key| (key.key.bytes().to_vec(), key.records, key.records_max))
+            .collect();
         assert_eq!((frequent.distinct(), top), (Some(3), vec![(b"a".to_vec(), 3, 3), (b"b".to_vec(), 2, 2)]));
     }
 
@@ -162,7 +152,7 @@ mod tests {
         let frequent = counted((0..250_000).map(key));
 
         let [hot] = &frequent.top(5)[..] else { panic!("{:?}", frequent.top(5)) };
-        assert!(hot.start == b"hot" && (hot.records..=hot.records_max).contains(&1_000), "{hot:?}");
+        assert!(hot.key.bytes() == b"hot" && (hot.records..=hot.records_max).contains(&1_000), "{hot:?}");
         assert!(frequent.distinct().is_none() && frequent.counters.capacity() < 2 * EXACT_KEYS_MAX);
     }
 }

@@ -1,13 +1,16 @@
 //! Statistics about a sample of records, for `kr topic analyze`. Their memory does not depend on the size of the sample.
 
 mod frequent_keys;
+mod key_excerpt;
 
 use std::collections::BTreeMap;
 
 use kr_client::{Chunk, Error, RecordRef};
 use kr_schema::SchemaId;
+use kr_wire::ids::Offset;
 
 pub use frequent_keys::{EXACT_KEYS_MAX, FrequentKey, FrequentKeys};
+pub use key_excerpt::KeyExcerpt;
 
 use crate::distribution::Distribution;
 use crate::number::NumberType;
@@ -34,7 +37,9 @@ pub struct Analysis {
     /// Batches by the name of their codec.
     pub codecs: BTreeMap<&'static str, CodecUse>,
     /// Numbers of records by schema id.
-    pub schema_ids: Fields<BTreeMap<SchemaId, u64>>,
+    schema_ids: Fields<BTreeMap<SchemaId, u64>>,
+    /// The same for data that may as well be a binary number.
+    doubtful_schema_ids: Fields<BTreeMap<SchemaId, u64>>,
     /// Keys.
     pub keys: FrequentKeys,
 }
@@ -51,14 +56,17 @@ pub struct CodecUse {
 }
 
 impl Analysis {
-    /// Adds the records of a chunk, and their whole batches.
-    pub fn add(&mut self, chunk: &Chunk) -> Result<(), Error> {
+    /// Adds the records of a chunk, and their whole batches, except one that reaches the offset `counted_from`.
+    pub fn add(&mut self, chunk: &Chunk, counted_from: Offset) -> Result<(), Error> {
         for stored in &chunk.batches {
             let batch = stored.open()?;
             for record in batch.records() {
                 self.add_record(&record?);
             }
 
+            if stored.header().is_some_and(|header| header.last_offset() >= counted_from) {
+                continue;
+            }
             self.batch_sizes.add(stored.size() as u64, 1);
             if let Some(count) = stored.count() {
                 self.batch_records.add(count as u64, 1);
@@ -95,15 +103,21 @@ impl Analysis {
 
     fn add_schema_id(&mut self, record: &RecordRef<'_>, field: RecordField) {
         let Some(frame) = field.frame(record) else { return };
-        let is_number = field == RecordField::Key && record.key.and_then(NumberType::guess).is_some();
-        if is_number && !frame.is_in_header() {
-            return;
-        }
+        let may_be_number = !frame.is_in_header() && field.of(record).and_then(NumberType::guess).is_some();
 
-        let ids = &mut self.schema_ids[field];
+        let ids =
+            if may_be_number { &mut self.doubtful_schema_ids[field] } else { &mut self.schema_ids[field] };
         if ids.len() < SCHEMA_IDS_MAX || ids.contains_key(&frame.id) {
             *ids.entry(frame.id).or_default() += 1;
         }
+    }
+
+    /// Returns the schema ids with their numbers of records, except ids that occur only in what may be binary numbers.
+    pub fn schema_ids(&self, field: RecordField) -> impl Iterator<Item = (SchemaId, u64)> {
+        let doubtful = &self.doubtful_schema_ids[field];
+        self.schema_ids[field]
+            .iter()
+            .map(move |(id, records)| (*id, records + doubtful.get(id).unwrap_or(&0)))
     }
 
     /// Returns the number of records.

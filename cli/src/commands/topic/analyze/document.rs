@@ -6,11 +6,11 @@ use kr_records::analysis::{Analysis, FrequentKey};
 use kr_records::distribution::{Distribution, Percentiles};
 use kr_records::number::NumberType;
 use kr_records::schemas::RecordField;
-use kr_text::escape::is_unsafe;
 
 use crate::commands::prelude::*;
 
 /// Records that were read.
+#[derive(Default)]
 pub(super) struct Sample {
     pub analysis: Analysis,
     /// Number of offsets that they span.
@@ -22,7 +22,7 @@ pub(super) struct Sample {
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct TopicAnalysis {
     pub topic: String,
-    /// Period of the rates.
+    /// Longest period of the rates.
     pub window_seconds: f64,
     pub partitions: Vec<PartitionFigures>,
     pub sample: SampleFigures,
@@ -45,11 +45,16 @@ pub(super) struct PartitionFigures {
     pub offsets: Option<u64>,
     /// Offsets from the first record whose timestamp is within the window.
     pub recent_offsets: Option<u64>,
-    /// These offsets divided by the window.
+    /// Period of the rate: the window, or less if the topic is younger or the older records are deleted.
+    pub rate_seconds: Option<f64>,
+    /// Recent offsets divided by that period.
     pub offsets_per_second: Option<f64>,
     /// Size of the leader's replica.
     pub bytes: Option<u64>,
     pub sampled_records: u64,
+    /// Age of the first record within the window, unless its timestamp is in the future.
+    #[serde(skip)]
+    pub first_recent_age: Option<Duration>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -113,7 +118,7 @@ pub(super) struct SchemaFigures {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct KeyFigures {
-    /// Text, a number with --key-type, or else 0x and hexadecimal digits. A long key is cut, and ends with three dots.
+    /// Text, a number with --key-type, or else 0x and hexadecimal digits. Three dots replace parts of a long key.
     pub key: String,
     /// Partition of its first counted record.
     pub partition: i32,
@@ -132,10 +137,7 @@ impl TopicAnalysis {
         mut partitions: Vec<PartitionFigures>,
         sample: &Sample,
     ) -> Self {
-        for partition in &mut partitions {
-            partition.offsets_per_second =
-                partition.recent_offsets.map(|offsets| offsets as f64 / window.as_secs_f64());
-        }
+        set_rates(&mut partitions, window);
 
         let analysis = &sample.analysis;
         let all_offsets: Option<u64> = partitions.iter().map(|partition| partition.offsets).sum();
@@ -158,11 +160,11 @@ impl TopicAnalysis {
             uncompressed_bytes: used.plain_bytes,
         });
         let schema_ids = RecordField::BOTH.into_iter().flat_map(|field| {
-            let ids = analysis.schema_ids[field].iter();
+            let ids = analysis.schema_ids(field);
             ids.map(move |(id, records)| SchemaFigures {
                 field: field.to_string(),
                 id: id.to_string(),
-                records: *records,
+                records,
             })
         });
         Self {
@@ -206,22 +208,39 @@ impl Sizes {
     }
 }
 
-fn show_key(key: &FrequentKey, key_type: Option<NumberType>) -> String {
-    if let Some(number) = key_type.and_then(|key_type| key_type.decode(&key.start)) {
-        return number;
+fn show_key(frequent: &FrequentKey, key_type: Option<NumberType>) -> String {
+    let number = key_type.and_then(|key_type| key_type.decode(frequent.key.bytes()));
+    number.unwrap_or_else(|| frequent.key.to_string())
+}
+
+impl PartitionFigures {
+    /// Returns the part of the window that the records cover, in whole seconds. `None` if there are no records.
+    fn covered_period(&self, window: Duration) -> Option<Duration> {
+        let offsets = self.offsets.filter(|offsets| *offsets > 0)?;
+        match self.first_recent_age {
+            Some(age) if self.recent_offsets >= Some(offsets) => {
+                Some(Duration::from_secs_f64(age.as_secs_f64().round().max(1.0)).min(window))
+            }
+            _ => Some(window),
+        }
     }
 
-    let text = match std::str::from_utf8(&key.start) {
-        Ok(text) => Some(text),
-        // The cut may have split a character.
-        Err(error) if key.is_cut && error.error_len().is_none() => {
-            std::str::from_utf8(&key.start[..error.valid_up_to()]).ok()
-        }
-        Err(_) => None,
-    };
-    let shown = match text.filter(|text| !text.contains(is_unsafe)) {
-        Some(text) => text.to_owned(),
-        None => key.start.iter().fold("0x".to_owned(), |digits, byte| format!("{digits}{byte:02x}")),
-    };
-    if key.is_cut { shown + "..." } else { shown }
+    fn has_deleted_records(&self) -> bool {
+        self.offsets < self.end_offset.map(i64::unsigned_abs)
+    }
+}
+
+/// Computes the rates. A partition that still has all its records was idle before them, so it takes the period of the topic.
+fn set_rates(partitions: &mut [PartitionFigures], window: Duration) {
+    let topic_period = partitions.iter().filter_map(|partition| partition.covered_period(window)).max();
+
+    for partition in partitions {
+        let Some(offsets) = partition.recent_offsets else { continue };
+        let period =
+            if partition.has_deleted_records() { partition.covered_period(window) } else { topic_period };
+
+        let seconds = period.unwrap_or(window).as_secs_f64();
+        partition.rate_seconds = Some(seconds);
+        partition.offsets_per_second = Some(offsets as f64 / seconds);
+    }
 }

@@ -72,7 +72,7 @@ fn summary(analysis: &TopicAnalysis) -> Vec<(&'static str, String)> {
     } else if offsets >= known_offsets {
         "all of the partitions that can be read".to_owned()
     } else {
-        format!("in the newest {offsets} offsets; -n and --all read more")
+        format!("in {offsets} of the newest offsets; -n and --all read more")
     };
 
     let mut fields = vec![
@@ -107,7 +107,7 @@ fn write_partitions(analysis: &TopicAnalysis, page: &mut Page) {
         shown.truncate(PARTITIONS_MAX);
     }
 
-    let mut table = Table::new(["PARTITION", "OFFSETS", "SIZE", "PER SECOND", "SHARE"]);
+    let mut table = Table::new(["PARTITION", "OFFSETS", "SIZE", "PER SECOND", "IN THE LAST", "SHARE"]);
     for partition in &shown {
         let share = weight(partition).map(|weight| share(weight, total, largest, analysis.has_bars));
         table.row([
@@ -115,13 +115,13 @@ fn write_partitions(analysis: &TopicAnalysis, page: &mut Page) {
             Cell::maybe(partition.offsets),
             Cell::maybe(partition.bytes.map(human_bytes)),
             Cell::maybe(partition.offsets_per_second.map(|rate| format!("{rate:.2}"))),
+            Cell::maybe(partition.rate_seconds.map(period)),
             Cell::text_or_dash(share),
         ]);
     }
 
-    let window = SignedDuration::try_from_secs_f64(analysis.window_seconds).unwrap_or(SignedDuration::MAX);
     page.heading(&format!(
-        "Partitions: share of the {}, and rate in the last {window:#}",
+        "Partitions: rate, and share of the {}",
         if has_sizes { "size" } else { "offsets" }
     ));
     page.table(&table);
@@ -131,6 +131,10 @@ fn write_partitions(analysis: &TopicAnalysis, page: &mut Page) {
             analysis.partitions.len() - shown.len()
         ));
     }
+}
+
+fn period(seconds: f64) -> String {
+    format!("{:#}", SignedDuration::try_from_secs_f64(seconds).unwrap_or(SignedDuration::MAX))
 }
 
 fn sizes(sizes: &Sizes) -> Table {
