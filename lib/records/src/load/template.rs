@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use jiff::Timestamp;
 use kr_client::NewRecord;
+use kr_text::size::human_bytes;
 use rand::rngs::ThreadRng;
 use rand::{RngExt, rng};
 
@@ -22,11 +23,14 @@ Placeholders of a template:
   {{time}}            current time in RFC 3339
   {{millis}}          current time in milliseconds since 1970";
 
-/// Maximum size of a generated value, and of a placeholder's text.
+/// Maximum size of a generated key or value.
 pub const SIZE_MAX: usize = 100 << 20;
 
 /// Amount of random letters from which values of a size are cut. It exceeds a batch, so compression finds no repetition.
 const LETTERS_BYTES: usize = 2 << 20;
+
+/// Maximum length of a number, a time or a UUID, which is the longest of them.
+const SHORT_PART_BYTES: usize = 36;
 
 /// Text with placeholders.
 #[derive(Clone, Debug)]
@@ -57,6 +61,14 @@ impl FromStr for Template {
             text = rest;
         }
         parts.push(Part::Literal(text.to_owned()));
+
+        let size = parts.iter().map(Part::size_max).fold(0, usize::saturating_add);
+        if size > SIZE_MAX {
+            return Err(format!(
+                "the template generates up to {size} bytes, and the maximum is {}",
+                human_bytes(SIZE_MAX as u64)
+            ));
+        }
         Ok(Self(parts))
     }
 }
@@ -69,13 +81,22 @@ impl Part {
             ["int", min, max] => {
                 Self::Int(Some(min.parse().ok()?..=max.parse().ok()?).filter(|range| !range.is_empty())?)
             }
-            ["text", length] => Self::Text(length.parse().ok().filter(|length| *length <= SIZE_MAX)?),
+            ["text", length] => Self::Text(length.parse().ok()?),
             ["choice", _, ..] => Self::Choice(words[1..].iter().map(|word| (*word).to_owned()).collect()),
             ["uuid"] => Self::Uuid,
             ["time"] => Self::Time,
             ["millis"] => Self::Millis,
             _ => return None,
         })
+    }
+
+    fn size_max(&self) -> usize {
+        match self {
+            Self::Literal(text) => text.len(),
+            Self::Text(length) => *length,
+            Self::Choice(words) => words.iter().map(String::len).max().unwrap_or(0),
+            Self::Counter | Self::Int(_) | Self::Uuid | Self::Time | Self::Millis => SHORT_PART_BYTES,
+        }
     }
 
     fn write(&self, counter: u64, random: &mut ThreadRng, out: &mut Vec<u8>) -> std::io::Result<()> {
@@ -177,6 +198,13 @@ mod tests {
             [&json["t"], &json["u"], &json["at"]].map(|text| text.as_str().unwrap().len()),
             [3, 36, 24]
         );
+    }
+
+    #[test]
+    fn total_size_of_a_template_is_limited() {
+        let largest = "{{text 1048576}}".repeat(100);
+        assert!(largest.parse::<Template>().is_ok());
+        assert!((largest + "x").parse::<Template>().unwrap_err().contains("the maximum is 100"));
     }
 
     #[test]
