@@ -33,6 +33,11 @@ fn is_of_kafka(key: &str) -> bool {
 
 /// Returns the warning for a key that the resource does not have.
 pub fn warning(target: &ConfigTarget, key: &str, configs: &[ConfigEntry]) -> String {
+    // The cluster-wide defaults lack every key without a value.
+    if *target == ConfigTarget::BrokerDefault && is_of_kafka(key) {
+        return format!("no cluster-wide default is set for \"{key}\"");
+    }
+
     let fact = match target {
         ConfigTarget::BrokerDefault => format!("the brokers have no config \"{key}\""),
         _ => format!("{target} has no config \"{key}\""),
@@ -73,6 +78,13 @@ fn meant_key<'a>(target: &ConfigTarget, key: &str, configs: &'a [ConfigEntry]) -
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn known_key_without_a_default_is_not_called_unknown() {
+        let text = |key| warning(&ConfigTarget::BrokerDefault, key, &[]);
+        assert_eq!(text("log.retention.ms"), "no cluster-wide default is set for \"log.retention.ms\"");
+        assert!(text("log.retentoin.ms").ends_with("did you mean log.retention.ms?"));
+    }
 
     #[test]
     fn mistyped_key_and_topic_key_get_the_name_of_the_broker_config() {
