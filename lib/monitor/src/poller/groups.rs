@@ -194,6 +194,8 @@ impl GroupWatch {
             let history = poll.histories.remove(&summary.id).unwrap_or_default();
             let urgency = match summary.verdict {
                 _ if history.is_unsettled() => Urgency::Unsettled,
+                // Measuring a group without members can only lead to a note.
+                GroupVerdict::Measuring if summary.members == 0 => Urgency::Undecided(0),
                 GroupVerdict::Measuring => Urgency::Undecided(summary.lag().at_least().unwrap_or(0)),
                 _ => Urgency::Usual,
             };
