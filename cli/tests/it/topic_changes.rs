@@ -238,7 +238,7 @@ fn partitions_are_added_with_a_warning_and_cannot_be_removed() {
     [exit 1]
     [stderr]
     error: topic "orders" has 4 partitions, and Kafka cannot remove any
-    hint: create another topic with fewer partitions and copy the records
+    hint: run `kr topic create NEW -p 3`, then `kr consume orders -J | kr produce NEW -J --ignore partition`
     "#);
     assert_eq!(add(&["6", "--assign", "1:2"]).code, 2);
 }

@@ -4,6 +4,7 @@
 use kr_ops::change::PartitionIncrease;
 use kr_ops::send::Target;
 use kr_ops::topic::lookup::confirm_absence;
+use kr_text::shell::operand;
 
 use super::create::parse_assignment;
 use crate::commands::prelude::*;
@@ -76,8 +77,11 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
             args.topic,
             counted(before, "partition")
         );
-        return Err(CliError::new(Kind::Failed, message)
-            .hint("create another topic with fewer partitions and copy the records"));
+        let hint = format!(
+            "run `kr topic create NEW -p {wanted}`, then `kr consume {} -J | kr produce NEW -J --ignore partition`",
+            operand(&args.topic)
+        );
+        return Err(CliError::new(Kind::Failed, message).hint(hint));
     }
     if !assignments.is_empty() && assignments.len() != wanted - before {
         let new = counted(wanted - before, "new partition");
