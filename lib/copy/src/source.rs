@@ -3,6 +3,7 @@
 
 mod archive;
 mod checks;
+mod deleted;
 mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,8 @@
 //! Tests of repeated copies into a cluster: timestamps, gaps in new partitions, and the repairs that the hints name.
 
-use super::{Clusters, text};
+use std::process::Stdio;
+
+use super::{Clusters, text, words};
 
 const NIGHT: &str = "copy --regex .* --from old --to new --verify --yes";
 const APPEND_TIME: &str = "message.timestamp.type=LogAppendTime";
@@ -97,6 +99,26 @@ fn topic_that_was_not_selected_before_has_no_gap() {
     clusters.done("copy clicks --from old --to new");
     clusters.done(&format!("{NIGHT} --exclude orders"));
     clusters.done(NIGHT);
+}
+
+#[test]
+fn topic_that_is_deleted_during_a_run_stays_in_the_target() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("topic create clicks -c old -p 1");
+    clusters.done(NIGHT);
+    clusters.produce("orders -c old -p 0", 10..12);
+
+    // The run retries until the topic is deleted.
+    clusters
+        .done("dev fault add --name old --from kr --api Fetch --topic orders --error NOT_LEADER_OR_FOLLOWER");
+    let run = clusters.0.command(&words(NIGHT)).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    clusters.done("dev fault wait 1 --name old");
+    clusters.done("topic delete orders -c old --yes");
+    let output = run.wait_with_output().unwrap();
+
+    let message = text(&output.stderr);
+    assert!(output.status.success() && message.contains("was deleted during the run"), "{message}");
+    assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
 }
 
 #[test]

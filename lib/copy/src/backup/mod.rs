@@ -190,7 +190,7 @@ impl ArchiveCopy {
             self.source.report_stray_ids(has_target_registry, &mut self.tally, observer).await;
         }
 
-        let deleted_topics = self.drop_failures_of_deleted_topics(observer).await;
+        let deleted_topics = self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
         if !deleted_topics.is_empty() {
             frames.write(&Frame::Contents(Contents { deleted_topics, ..origin }))?;
         }

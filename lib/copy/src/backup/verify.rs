@@ -64,7 +64,7 @@ impl ArchiveCopy {
         self.tally.failures.extend(archive.damage());
 
         self.report_records(&archive, wanted.clone(), observer).await?;
-        self.drop_failures_of_deleted_topics(observer).await;
+        self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
 
         let mut outdated = self.outdated_topics(&archive.contents);
         outdated.extend(self.outdated_groups(&archive.contents, &wanted));

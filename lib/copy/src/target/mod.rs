@@ -286,6 +286,7 @@ impl ClusterCopy {
         }
 
         self.commit_offsets(observer).await?;
+        self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(|progress| progress.sync()))?;
         self.write_seen_topics()
     }

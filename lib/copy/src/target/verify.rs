@@ -32,6 +32,7 @@ impl ClusterCopy {
         let selected: Vec<_> = self.ranges().into_keys().collect();
         let existing = if self.options.only_compares { self.existing_partitions() } else { selected.clone() };
         let compared = self.compare_records(selected, existing, observer).await?;
+        self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
 
         let mut replaced_times = BTreeSet::new();
         for (partition, ComparedPartition { comparison, has_append_time }) in &compared {
