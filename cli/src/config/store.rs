@@ -27,6 +27,11 @@ const DEV: &str = "kr dev";
 /// Keys of the expectations. A user may set them even in the context of a development cluster.
 pub const EXPECTATION_KEYS: [&str; 4] = ["ignore_groups", "ignore_topics", "max_lag", "expect_denied"];
 
+/// Returns true for a property of Kafka Connect. A development cluster has no workers, so its context keeps those of the user.
+pub fn is_connect_property(key: &str) -> bool {
+    key.starts_with("connect.")
+}
+
 /// Context in the configuration file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ContextEntry {
@@ -330,6 +335,11 @@ impl Store {
         bootstrap: &[String],
         properties: &[(&str, String)],
     ) -> Result<(), CliError> {
+        let earlier = self.contexts.remove(name).unwrap_or_default();
+        let of_user = earlier.properties.iter().filter(|(key, _)| is_connect_property(key));
+        let mut properties = properties.to_vec();
+        properties.extend(of_user.map(|(key, text)| (key.as_str(), text.clone())));
+
         let mut entry = Table::new();
         entry["bootstrap_servers"] = value(bootstrap.iter().collect::<Array>());
         entry["managed_by"] = value(DEV);
@@ -347,7 +357,7 @@ impl Store {
         tables.insert(name, Item::Table(entry));
 
         let entry = ContextEntry {
-            expectations: self.contexts.remove(name).unwrap_or_default().expectations,
+            expectations: earlier.expectations,
             bootstrap_servers: bootstrap.to_vec(),
             managed_by: Some(DEV.to_owned()),
             properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect_map(),

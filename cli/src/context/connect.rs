@@ -49,13 +49,13 @@ impl Context {
         self.config.check()?;
 
         let advice = match self.config.context.as_ref().map(|context| &context.value) {
-            Some(context) if !context.is_dev => {
+            Some(context) => {
                 format!(
                     "use --connect-url URL, or store it with `kr context edit {} --connect-url URL`",
                     word(&context.name)
                 )
             }
-            _ => "use --connect-url URL, or set KR_CONNECT_URL".to_owned(),
+            None => "use --connect-url URL, or set KR_CONNECT_URL".to_owned(),
         };
         let mut error =
             CliError::new(Kind::Config, "no workers of Kafka Connect are configured").hint(advice);

@@ -16,7 +16,7 @@ mod watch;
 mod zookeeper;
 
 pub use certificates::CertificateReader;
-pub use connectors::connectors;
+pub use connectors::{UnreadConnectors, connectors};
 pub use groups::{
     GroupPositions, RecordLookup, add_group_facts, group_positions, has_unread_records, read_next_records,
 };

@@ -11,6 +11,9 @@ use serde_json::Value;
 /// Length from which a secret is searched in other texts. Shorter ones occur in every word.
 const SEARCHED_LEN_MIN: usize = 3;
 
+/// Maximum number of keys. A worker stores a config as one record, which by default has at most 1 MiB.
+const KEYS_MAX: usize = 100_000;
+
 /// Keys and values of a connector.
 #[derive(Clone, Default)]
 pub struct Config {
@@ -82,7 +85,7 @@ impl Config {
         // A secret may contain a shorter one.
         secrets.sort_unstable_by_key(|secret| Reverse(secret.len()));
 
-        let text = secrets.into_iter().fold(text.to_owned(), |text, secret| text.replace(secret, HIDDEN));
+        let text = secrets.into_iter().fold(text.to_owned(), |text, secret| hide(&text, secret));
         text.split('\n').map(redact).collect::<Vec<_>>().join("\n")
     }
 
@@ -144,6 +147,31 @@ impl Config {
     }
 }
 
+/// Returns the reason why a config with this number of keys is refused.
+pub(crate) fn check_key_count(count: usize) -> Result<(), String> {
+    if count > KEYS_MAX {
+        return Err(format!("its config has {count} keys, and the limit is {KEYS_MAX}"));
+    }
+    Ok(())
+}
+
+/// Masks a secret in a text. A plain word stays where it starts a longer word or names a Java package, because the mask in
+/// `org.(hidden)ql` would reveal it.
+fn hide(text: &str, secret: &str) -> String {
+    let is_plain_word = secret.bytes().all(|byte| byte.is_ascii_lowercase());
+    let mut parts = text.split(secret);
+    let mut masked = parts.next().unwrap_or_default().to_owned();
+
+    for following in parts {
+        let starts_longer_word = following.starts_with(|c: char| c.is_ascii_lowercase());
+        let is_package = masked.ends_with('.') && following.starts_with('.');
+        let is_coincidence = is_plain_word && (starts_longer_word || is_package);
+        masked.push_str(if is_coincidence { secret } else { HIDDEN });
+        masked.push_str(following);
+    }
+    masked
+}
+
 /// Returns true if a value stands for one that was not shown, by `kr` or by another tool.
 fn is_mask(value: &str) -> bool {
     const STARS_MIN: usize = 4;
@@ -179,6 +207,21 @@ mod tests {
             config.mask_in(trace),
             "denied: ann/(hidden), (hidden), (hidden)\n\tat https://(hidden)@host"
         );
+    }
+
+    #[test]
+    fn mask_does_not_reveal_a_password_that_is_part_of_a_name() {
+        for (password, text, masked) in [
+            (
+                "postgres",
+                "org.postgresql.Driver rejects postgres.",
+                "org.postgresql.Driver rejects (hidden).",
+            ),
+            ("debezium", "io.debezium.Task: pw%3Ddebezium", "io.debezium.Task: pw%3D(hidden)"),
+            ("s3cret", "a.s3cret.b s3cretx", "a.(hidden).b (hidden)x"),
+        ] {
+            assert_eq!(config(&[("password", password)]).mask_in(text), masked);
+        }
     }
 
     #[test]

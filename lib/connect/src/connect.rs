@@ -1,6 +1,6 @@
 //! The handle of a Connect cluster, with the requests about its connectors.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,14 +10,21 @@ use kr_client::undo::TargetState;
 use kr_http::{Call, Error, ErrorKind, Method, ServerProbe, TimeLimit, Transport, segment};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use crate::config::Config;
-use crate::connector::{Connector, Expanded, Summary};
+use crate::config::{Config, check_key_count};
+use crate::connector::{Connector, Expanded, Info, Summary};
 use crate::rest::API;
 
 /// Path of all connectors with their configs and states (KIP-465).
 const EXPANDED_LIST: &str = "/connectors?expand=status&expand=info";
+
+/// Number of connectors up to which a request for each is cheaper than the list of all.
+const BY_NAME_MAX: usize = 20;
+
+/// Maximum number of offsets of a connector. Each needs about 1 kB, and a reset keeps copies for the journal.
+const OFFSETS_MAX: usize = 80_000;
 
 /// Client of the workers of one Connect cluster. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -77,6 +84,19 @@ fn since(release: &'static str) -> impl Fn(Error) -> Error {
     }
 }
 
+/// Parses a list of offsets, which is counted first.
+fn parse_offsets(list: &str) -> Result<Vec<Value>, Error> {
+    let invalid =
+        |_: serde_json::Error| Error::new(ErrorKind::InvalidResponse, "the response has no valid list");
+    let count = serde_json::from_str::<Vec<IgnoredAny>>(list).map_err(invalid)?.len();
+    if count > OFFSETS_MAX {
+        let message = format!("it has {count} offsets, and the limit is {OFFSETS_MAX}");
+        return Err(Error::new(ErrorKind::InvalidContent, message)
+            .with_hint("use the path /connectors/NAME/offsets of the worker's API"));
+    }
+    serde_json::from_str(list).map_err(invalid)
+}
+
 impl Connect {
     /// Creates the client of the workers in these options, or returns `None` if they name none. It does not connect.
     pub fn new(options: &Options) -> Result<Option<Self>, Error> {
@@ -131,11 +151,41 @@ impl Connect {
         self.call(Call::get("/connectors".to_owned()), "list the connectors").await
     }
 
-    /// Lists all connectors by name, with one request.
+    /// Lists all connectors by name. That takes one request, unless their traces exceed the limit of a response.
     pub async fn list(&self) -> Result<Vec<Summary>, Error> {
-        let call = Call::get(EXPANDED_LIST.to_owned());
-        let listed: BTreeMap<String, Listed> = self.call(call, "list the connectors").await?;
+        let call = Call::get(EXPANDED_LIST.to_owned()).awaiting_start();
+        let listed: BTreeMap<String, Listed> = match self.call(call, "list the connectors").await {
+            Err(error) if error.kind() == ErrorKind::InvalidContent => return self.list_one_by_one().await,
+            result => result?,
+        };
         Ok(listed.into_iter().map(|(name, Listed(summary))| Summary { name, ..summary }).collect())
+    }
+
+    async fn list_one_by_one(&self) -> Result<Vec<Summary>, Error> {
+        let limit = self.time_limit();
+        let mut names = self.names().await?;
+        names.sort_unstable();
+
+        let mut summaries = Vec::new();
+        for name in names {
+            summaries.extend(self.read(&name, limit).await?.map(|connector| connector.summary()));
+        }
+        Ok(summaries)
+    }
+
+    /// Returns those of the named connectors that exist.
+    pub async fn list_named(&self, names: &BTreeSet<&str>) -> Result<Vec<Summary>, Error> {
+        if names.len() > BY_NAME_MAX {
+            let mut summaries = self.list().await?;
+            summaries.retain(|summary| names.contains(summary.name.as_str()));
+            return Ok(summaries);
+        }
+
+        let mut summaries = Vec::new();
+        for name in names {
+            summaries.extend(self.find(name).await?.map(|connector| connector.summary()));
+        }
+        Ok(summaries)
     }
 
     /// Like [`Connect::list`], with the keys of each config that mention topics, and their values.
@@ -153,13 +203,24 @@ impl Connect {
         Ok(connectors)
     }
 
+    /// Reads the config and the status of a connector, without the declarations of its plugin.
+    async fn read(&self, name: &str, limit: TimeLimit) -> Result<Option<Connector>, Error> {
+        let action = format!("describe connector \"{name}\"");
+        let call = Call::get(path(name, "")).awaiting_start();
+        let Some(info) = found(self.transport.call::<Info>(call, &action, limit).await)? else {
+            return Ok(None);
+        };
+        check_key_count(info.config.len())
+            .map_err(|reason| Error::new(ErrorKind::InvalidContent, reason).during(&action))?;
+
+        let call = Call::get(path(name, "/status")).awaiting_start();
+        let status = found(self.transport.call(call, &action, limit).await)?;
+        Ok(Some(Connector::new(name.to_owned(), Expanded { info: Some(info), status })))
+    }
+
     /// Returns a connector, or `None` if it does not exist.
     pub async fn find(&self, name: &str) -> Result<Option<Connector>, Error> {
-        let action = format!("describe connector \"{name}\"");
-        let Some(info) = found(self.call(Call::get(path(name, "")), &action).await)? else { return Ok(None) };
-        let status = found(self.call(Call::get(path(name, "/status")), &action).await)?;
-
-        let mut connector = Connector::new(name.to_owned(), Expanded { info: Some(info), status });
+        let Some(mut connector) = self.read(name, self.time_limit()).await? else { return Ok(None) };
         let password_keys = self.password_keys(connector.config.class()).await?;
         connector.config.add_password_keys(&password_keys);
         Ok(Some(connector))
@@ -208,6 +269,17 @@ impl Connect {
         created.map_err(|error| error.map_message(|message| config.mask_in(message)))
     }
 
+    /// Like [`Connect::create`], but on an older worker the connector runs until a second request sets its state.
+    pub async fn restore(&self, name: &str, config: &Config, state: TargetState) -> Result<(), Error> {
+        match self.create(name, config, state).await {
+            Err(error) if error.is_unsupported() && state != TargetState::Running => {
+                self.create(name, config, TargetState::Running).await?;
+                self.set_state(name, state).await
+            }
+            created => created,
+        }
+    }
+
     /// Replaces the config of a connector, which restarts it.
     pub async fn configure(&self, name: &str, config: &Config) -> Result<(), Error> {
         let call = Call::with_body(Method::PUT, path(name, "/config"), config.exposed());
@@ -252,12 +324,12 @@ impl Connect {
     pub async fn offsets(&self, name: &str) -> Result<Vec<Value>, Error> {
         #[derive(Deserialize)]
         struct Offsets {
-            offsets: Vec<Value>,
+            offsets: Box<RawValue>,
         }
         let action = format!("list the offsets of connector \"{name}\"");
         let answer: Offsets =
             self.call(Call::get(path(name, "/offsets")), &action).await.map_err(since("3.5"))?;
-        Ok(answer.offsets)
+        parse_offsets(answer.offsets.get()).map_err(|error| error.during(&action))
     }
 
     /// Removes all offsets of a stopped connector.

@@ -4,13 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::undo::TargetState;
 use kr_maps::CollectMap;
-use kr_text::shorten::shorten;
 use serde::Deserialize;
 
 use crate::config::Config;
-
-/// Number of characters that a summary keeps of the cause of a failure.
-const CAUSE_CHARS_MAX: usize = 300;
+use crate::trace::{is_failed_conversion, root_cause};
 
 kr_text::named_enum! {
     /// State of a connector with all its tasks.
@@ -59,7 +56,7 @@ impl Instance {
 /// Response to `GET /connectors/NAME`.
 #[derive(Default, Deserialize)]
 pub(crate) struct Info {
-    config: BTreeMap<String, Option<String>>,
+    pub config: BTreeMap<String, Option<String>>,
     #[serde(rename = "type")]
     kind: Option<String>,
 }
@@ -123,6 +120,8 @@ pub struct Summary {
     pub failed_tasks: Vec<i32>,
     /// First line of the root cause of the first failure.
     pub cause: Option<String>,
+    /// True if that failure is a record that the converter of a sink cannot read.
+    pub has_unreadable_record: bool,
     /// Workers of the connector and its tasks.
     pub workers: BTreeSet<String>,
     /// Consumer group of a sink.
@@ -215,6 +214,8 @@ impl Connector {
                 .filter_map(|task| task.id)
                 .collect(),
             cause: first_trace.as_deref().map(root_cause),
+            has_unreadable_record: self.kind == "sink"
+                && first_trace.as_deref().is_some_and(is_failed_conversion),
             workers: self.instances().filter_map(|instance| instance.worker.clone()).collect(),
             group: (self.kind == "sink")
                 .then(|| own_group.unwrap_or_else(|| format!("connect-{}", self.name))),
@@ -251,16 +252,6 @@ impl Summary {
     }
 }
 
-/// Returns the first line of the innermost exception, without its package. The outer ones mostly say that the task has ended.
-fn root_cause(trace: &str) -> String {
-    let innermost = trace.lines().rev().find_map(|line| line.strip_prefix("Caused by: "));
-    let line = innermost.or_else(|| trace.lines().next()).unwrap_or_default().trim();
-
-    let class = line.split(':').next().unwrap_or_default();
-    let package_len = if class.contains(' ') { 0 } else { class.rfind('.').map_or(0, |dot| dot + 1) };
-    shorten(&line[package_len..], CAUSE_CHARS_MAX)
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -290,14 +281,5 @@ mod tests {
         ] {
             assert_eq!(connector(own, tasks).state(), state, "{own} {tasks:?}");
         }
-    }
-
-    #[test]
-    fn cause_is_the_innermost_exception() {
-        let nested = "org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded\n\tat a.B.c(B.java:1)\n\
-            Caused by: a.Outer: x\nCaused by: java.nio.file.NoSuchFileException: /data/out.txt\n\t... 9 more\n";
-        assert_eq!(root_cause(nested), "NoSuchFileException: /data/out.txt");
-        assert_eq!(root_cause("java.lang.NullPointerException\n\tat a"), "NullPointerException");
-        assert_eq!(root_cause("It has failed. See the log"), "It has failed. See the log");
     }
 }

@@ -6,11 +6,29 @@ use kr_client::undo::TargetState;
 use kr_maps::CollectMap;
 use serde_json::{Map, Value};
 
-use crate::config::Config;
+use crate::config::{Config, check_key_count};
 
 /// Reason why YAML is not accepted. Read as properties, it would put its quotes and its structure into the config.
 pub const YAML_REFUSAL: &str = "it is YAML; use JSON, such as that of `kr connect describe -o json`, or properties. \
     A connector of a Kubernetes operator must be changed through its resource";
+
+/// Maximum number of commas and opening brackets in JSON. Each can start an object, which needs about 500 bytes.
+const SEPARATORS_MAX: usize = 500_000;
+
+/// Keys that a worker or `kr connect describe` puts beside `config`, apart from the list of topics.
+const ENVELOPE_KEYS: [&str; 11] = [
+    "name",
+    "initial_state",
+    "type",
+    "tasks",
+    "state",
+    "running_tasks",
+    "failed_tasks",
+    "cause",
+    "instances",
+    "group",
+    "lag",
+];
 
 /// Connector in a file.
 #[derive(Clone, Debug)]
@@ -21,6 +39,15 @@ pub struct Definition {
     pub config: Config,
     /// State in which it is created.
     pub initial_state: TargetState,
+    /// Unknown keys beside `config`, which may be misplaced settings.
+    pub ignored_keys: Vec<String>,
+}
+
+/// Returns true if a text starts like JSON.
+pub fn is_json(text: &str) -> bool {
+    let is_comment = |line: &&str| line.is_empty() || line.starts_with("//") || line.starts_with('#');
+    let first_line = text.lines().map(str::trim).find(|line| !is_comment(line));
+    first_line.is_some_and(|line| line.starts_with(['{', '[']))
 }
 
 /// Parses the connectors in a text. `name` replaces the one in the text, which must then have only one connector.
@@ -28,9 +55,7 @@ pub struct Definition {
 /// # Errors
 /// Returns the reason, which never contains a value.
 pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> {
-    let is_comment = |line: &&str| line.is_empty() || line.starts_with("//") || line.starts_with('#');
-    let first_line = text.lines().map(str::trim).find(|line| !is_comment(line));
-    if !first_line.is_some_and(|line| line.starts_with(['{', '['])) {
+    if !is_json(text) {
         if is_yaml(text) {
             return Err(YAML_REFUSAL.to_owned());
         }
@@ -38,8 +63,11 @@ pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> 
         return Ok(vec![definition(values, name, TargetState::Running)?]);
     }
 
+    if text.matches([',', '[', '{']).nth(SEPARATORS_MAX).is_some() {
+        return Err(format!("it has more than {SEPARATORS_MAX} commas and opening brackets; split it"));
+    }
     let mut document: Value =
-        serde_json::from_str(text).map_err(|error| format!("it is not valid JSON: {error}"))?;
+        kr_text::document::json(text).map_err(|error| format!("it is not valid JSON: {error}"))?;
     // This is the output of `kr connect describe -o json`.
     if let Some(items) = document.get_mut("items") {
         document = items.take();
@@ -88,7 +116,14 @@ fn of_json(object: Value, name: Option<&str>) -> Result<Definition, String> {
 
     let state = object.get("initial_state").and_then(Value::as_str).unwrap_or("running");
     let state = TargetState::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(state));
-    definition(values, name, state.ok_or("\"initial_state\" must be RUNNING, PAUSED or STOPPED")?)
+    let state = state.ok_or("\"initial_state\" must be RUNNING, PAUSED or STOPPED")?;
+
+    object.retain(|key, value| !is_of_envelope(key, value));
+    Ok(Definition { ignored_keys: object.keys().cloned().collect(), ..definition(values, name, state)? })
+}
+
+fn is_of_envelope(key: &str, value: &Value) -> bool {
+    ENVELOPE_KEYS.contains(&key) || (key == "topics" && !value.is_string())
 }
 
 /// Converts numbers and booleans to text, as a worker does.
@@ -115,6 +150,7 @@ fn definition(
     name: Option<&str>,
     initial_state: TargetState,
 ) -> Result<Definition, String> {
+    check_key_count(values.len())?;
     if values.get("connector.class").is_none_or(|class| class.trim().is_empty()) {
         return Err(
             "it has no connector.class; use the JSON or the properties of a connector, not those of a worker"
@@ -128,7 +164,7 @@ fn definition(
         return Err("it has no name; add one, or use --name".to_owned());
     }
     values.insert("name".to_owned(), name.clone());
-    Ok(Definition { name, config: Config::new(values), initial_state })
+    Ok(Definition { name, config: Config::new(values), initial_state, ignored_keys: Vec::new() })
 }
 
 #[cfg(test)]
@@ -157,12 +193,21 @@ mod tests {
     }
 
     #[test]
+    fn huge_file_is_refused() {
+        for (count, reason) in [(100_001, "has 100001 keys"), (SEPARATORS_MAX + 1, "split it")] {
+            let object: Value = (0..count).map(|key| (key.to_string(), 1)).collect();
+            assert!(parse(&object.to_string(), None).unwrap_err().contains(reason));
+        }
+    }
+
+    #[test]
     fn mistakes_are_named() {
         for (text, reason) in [
             ("bootstrap.servers=a:1\ngroup.id=connect", "not those of a worker"),
             (r#"{"connector.class": "C"}"#, "no name"),
             (r#"{"name": "a", "config": {"name": "b", "connector.class": "C"}}"#, "two different names"),
             (r#"{"name": "a", "connector.class": "C", "topics": ["x"]}"#, "\"topics\" must be a string"),
+            (r#"{"name": "a", "topics": "x", "topics": "y"}"#, "duplicate key \"topics\""),
             ("// a sink\n{}", "not valid JSON"),
             ("kind: KafkaConnector\nspec:\n  class: C", "it is YAML"),
             ("name: a\nconnector.class: C\ntopics: \"orders\"", "it is YAML"),

@@ -8,7 +8,9 @@ mod connect;
 mod connector;
 pub mod file;
 mod plugins;
+mod remedy;
 mod rest;
+mod trace;
 mod waiting;
 
 pub use config::{Config, Difference};

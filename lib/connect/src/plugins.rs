@@ -55,7 +55,7 @@ impl Connect {
     /// Lists the connectors that a worker has installed. From Kafka 3.2 on, it can also list the other plugins.
     pub async fn plugins(&self, is_only_connectors: bool) -> Result<Vec<Plugin>, Error> {
         self.call(
-            Call::get(format!("/connector-plugins?connectorsOnly={is_only_connectors}")),
+            Call::get(format!("/connector-plugins?connectorsOnly={is_only_connectors}")).awaiting_start(),
             "list the plugins",
         )
         .await

@@ -2,7 +2,7 @@
 
 use kr_client::options::service::Service;
 use kr_client::safety::Operation;
-use kr_http::{Api, Call, Error, ErrorBody, ErrorKind, NOT_FOUND, StatusCode};
+use kr_http::{Api, Call, Error, ErrorBody, ErrorKind, NOT_FOUND, StatusCode, UNKNOWN_PATH};
 
 pub(crate) const API: Api = Api {
     service: Service::Connect,
@@ -45,6 +45,13 @@ fn rejection(status: StatusCode, body: &ErrorBody) -> Option<Error> {
         return Some(rejected(start).with_hint(
             "list the installed plugins with `kr connect plugins`; a new one belongs in plugin.path of every worker",
         ));
+    }
+    if message.contains("Unrecognized field \"initial_state\"") {
+        let error = Error::new(
+            ErrorKind::Rejected(UNKNOWN_PATH),
+            "initial_state needs workers of Kafka 3.7 or newer",
+        );
+        return Some(error.with_hint("remove it from the file, and pause the connector after its creation"));
     }
     match status {
         // The web server answers for a path that it does not know.

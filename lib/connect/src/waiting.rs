@@ -80,7 +80,8 @@ impl Connect {
         let mut results = goals.keys().map(|name| (name.clone(), (Arrival::Late, None))).collect_map();
 
         while !watches.is_empty() {
-            let summaries = self.poll_summaries(&watches).await?;
+            let names = watches.keys().copied().collect();
+            let summaries = self.list_named(&names).await?;
             let is_last_poll = limit.left() <= POLL_INTERVAL;
 
             for summary in summaries {
@@ -96,16 +97,6 @@ impl Connect {
             sleep(POLL_INTERVAL).await;
         }
         Ok(results)
-    }
-
-    /// Returns summaries that include those of the watched connectors. A single one is requested by name.
-    async fn poll_summaries(&self, watches: &BTreeMap<&str, Watch>) -> Result<Vec<Summary>, Error> {
-        match watches.keys().next() {
-            Some(name) if watches.len() == 1 => {
-                Ok(Vec::from_iter(self.find(name).await?.map(|found| found.summary())))
-            }
-            _ => self.list().await,
-        }
     }
 }
 

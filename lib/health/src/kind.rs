@@ -79,6 +79,8 @@ kr_text::named_enum! {
         ThrottledMove = "throttled-move",
         /// A record has waited longer than the limit of its group.
         LateGroup = "late-group",
+        /// No worker of Kafka Connect answers.
+        ConnectDown = "connect-down",
     }
     /// Returns the name in output.
     pub fn name;
@@ -114,7 +116,7 @@ impl CauseKind {
             UncleanElection | UnsteadyController => Family::Past,
             RebalanceLoop | StuckRebalance | LostRecords | ExpiringRecords | BlockedGroup | StuckGroup
             | StoppedGroup | SlowGroup | LateGroup => Family::Group,
-            FailedConnector | IdleConnector => Family::Connector,
+            FailedConnector | IdleConnector | ConnectDown => Family::Connector,
             DiskFailed | DiskFull | ControllerDiskLost | ControllerDown | NoOffsetsTopic | NoLeader
             | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate | ZooKeeperDown
             | ThrottledMove => Family::Other,

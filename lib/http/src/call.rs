@@ -23,6 +23,8 @@ pub struct Call {
     pub(crate) is_below_root: bool,
     /// False if each server gets only one attempt.
     pub(crate) is_retried: bool,
+    /// True if every server has the path as soon as it has started.
+    pub(crate) awaits_start: bool,
     /// Index of the only server to ask.
     pub(crate) server: Option<usize>,
 }
@@ -36,6 +38,7 @@ impl Call {
             body: Bytes::new(),
             is_below_root: false,
             is_retried: true,
+            awaits_start: false,
             server: None,
         }
     }
@@ -62,6 +65,11 @@ impl Call {
     /// Sends the request to another API of the server.
     pub fn below_root(self) -> Self {
         Self { is_below_root: true, ..self }
+    }
+
+    /// Repeats the request while the web server of the service answers that it does not know the path.
+    pub fn awaiting_start(self) -> Self {
+        Self { awaits_start: true, ..self }
     }
 
     /// Gives each server only one attempt.

@@ -107,6 +107,19 @@ fn explain_tls(service: Service, error: &SecurityError) -> (ErrorKind, Option<St
     }
 }
 
+/// Returns the error for a 404 that does not come from the service itself. Its web server starts before it.
+pub(crate) fn not_started(service: Service, url: &ServiceUrl, response: &Response<Bytes>) -> Option<Error> {
+    let status = response.status();
+    if status != StatusCode::NOT_FOUND || serde_json::from_slice::<ErrorBody>(response.body()).is_ok() {
+        return None;
+    }
+
+    let message =
+        format!("the {} {url} answered {status}: it is still starting, or the URL is wrong", service.name());
+    let hint = format!("allow more time with --timeout, or {}", check_url(service));
+    Some(Error::new(ErrorKind::Busy, message).with_hint(hint))
+}
+
 /// Converts an unsuccessful response to an error with advice. A special meaning in the API takes precedence over the status.
 pub(crate) fn rejection(api: &Api, url: &ServiceUrl, login: &Login, response: &Response<Bytes>) -> Error {
     let service = api.service;

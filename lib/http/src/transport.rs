@@ -20,7 +20,7 @@ use crate::api::Api;
 use crate::call::Call;
 use crate::connections::IdleConnections;
 use crate::error::{Error, ErrorKind};
-use crate::failure::{check_url, combined, rejection, shortened, timed_out, without_response};
+use crate::failure::{check_url, combined, not_started, rejection, shortened, timed_out, without_response};
 use crate::login::{Credentials, Login, identity_pool, tls_options};
 
 /// Pauses before further rounds over all servers, in milliseconds.
@@ -288,6 +288,11 @@ impl Transport {
             response = self.exchange_unless_rejected(server, call, Some(of_brokers)).await?;
         }
 
+        if call.awaits_start
+            && let Some(error) = not_started(self.api.service, &server.url, &response)
+        {
+            return Err(error);
+        }
         if response.status().is_success() {
             Ok(response.into_body())
         } else {

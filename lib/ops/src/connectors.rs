@@ -1,6 +1,7 @@
 //! Changes of connectors as data, their requests, and the data for their undo.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use kr_client::safety::Operation;
 use kr_client::undo::ConnectorChange;
@@ -21,6 +22,8 @@ pub struct ConnectorSteps {
 pub enum ConnectorAction {
     /// Creates it in a state.
     Create(Config, TargetState),
+    /// Creates it again after a deletion, even if the worker can set the state only afterwards.
+    Restore(Config, TargetState),
     /// Replaces its config.
     Configure { current: Box<Connector>, config: Config },
     /// Restarts it with its tasks, or only what has failed.
@@ -30,16 +33,16 @@ pub enum ConnectorAction {
     /// Deletes it.
     Delete(Box<Connector>),
     /// Removes its offsets.
-    ResetOffsets { current: Box<Connector>, offsets: Vec<Value> },
+    ResetOffsets { current: Box<Connector>, offsets: Arc<[Value]> },
     /// Sets its offsets.
-    SetOffsets(Vec<Value>),
+    SetOffsets(Arc<[Value]>),
 }
 
 impl ConnectorAction {
     /// Returns the operation of its requests.
     pub fn operation(&self) -> Operation {
         match self {
-            Self::Create(..) | Self::Configure { .. } => Operation::CONNECT_APPLY,
+            Self::Create(..) | Self::Restore(..) | Self::Configure { .. } => Operation::CONNECT_APPLY,
             Self::Restart { .. } => Operation::CONNECT_RESTART,
             Self::SetState { .. } => Operation::CONNECT_STATE,
             Self::Delete(_) => Operation::CONNECT_DELETE,
@@ -50,7 +53,9 @@ impl ConnectorAction {
     /// Returns the state that the connector reaches after the answer, if there is something to wait for.
     pub fn goal(&self) -> Option<TargetState> {
         match self {
-            Self::Create(_, state) | Self::SetState { after: state, .. } => Some(*state),
+            Self::Create(_, state) | Self::Restore(_, state) | Self::SetState { after: state, .. } => {
+                Some(*state)
+            }
             Self::Configure { current, .. } => Some(current.target()),
             Self::Restart { current, .. } => Some(current.target),
             Self::Delete(_) | Self::ResetOffsets { .. } | Self::SetOffsets(_) => None,
@@ -61,11 +66,14 @@ impl ConnectorAction {
     pub async fn send(&self, connect: &Connect, name: &str) -> Result<(), Error> {
         match self {
             Self::Create(config, state) => connect.create(name, config, *state).await,
+            Self::Restore(config, state) => connect.restore(name, config, *state).await,
             Self::Configure { config, .. } => connect.configure(name, config).await,
             Self::Restart { current, is_only_failed } => connect.restart(current, *is_only_failed).await,
             Self::SetState { after, .. } => connect.set_state(name, *after).await,
             Self::Delete(_) => connect.delete(name).await,
             Self::ResetOffsets { .. } => connect.reset_offsets(name).await,
+            // A worker rejects an empty list.
+            Self::SetOffsets(offsets) if offsets.is_empty() => connect.reset_offsets(name).await,
             Self::SetOffsets(offsets) => connect.set_offsets(name, offsets).await,
         }
     }
@@ -75,7 +83,8 @@ impl ConnectorAction {
         match self {
             Self::Configure { current, config } => {
                 let changed = current.config.differences(config).into_iter().map(|difference| difference.key);
-                changed.filter(|key| current.config.secret_keys().any(|secret| secret == key)).collect()
+                let secret_keys: BTreeSet<&str> = current.config.secret_keys().collect();
+                changed.filter(|key| secret_keys.contains(key.as_str())).collect()
             }
             Self::Delete(current) => current.config.secret_keys().map(str::to_owned).collect(),
             _ => Vec::new(),
@@ -85,7 +94,9 @@ impl ConnectorAction {
     /// Returns the entry for the journal, if the action can be undone.
     pub fn undo(&self) -> Option<ConnectorChange> {
         match self {
-            Self::Create(config, _) => Some(ConnectorChange::Created { config: config.masked() }),
+            Self::Create(config, _) | Self::Restore(config, _) => {
+                Some(ConnectorChange::Created { config: config.masked() })
+            }
             Self::Configure { current, config } => Some(ConnectorChange::Configured {
                 before: current.config.masked(),
                 after: config.masked(),
@@ -99,7 +110,7 @@ impl ConnectorAction {
             }
             Self::ResetOffsets { current, offsets } => {
                 let has_secret = offsets.iter().any(|offset| current.config.mask_in_json(offset) != *offset);
-                (!has_secret).then(|| ConnectorChange::OffsetsReset { before: offsets.clone() })
+                (!has_secret).then(|| ConnectorChange::OffsetsReset { before: offsets.to_vec() })
             }
             Self::SetState { .. } | Self::Restart { .. } | Self::SetOffsets(_) => None,
         }

@@ -180,6 +180,52 @@ class Workers:
         self.kr("connect", "delete", "archive", "lines in", "--yes")
         self.assertIn("no connectors", self.kr("connect", "list"))
 
+    def produce(self, topic, lines):
+        self.cluster.admin("produce", topic, stdin="\n".join(lines).encode())
+
+    def repair_bad_record(self, name, delivered):
+        """Fails a sink that has committed the `delivered` records, and repairs it with only the words of the advice."""
+        output, file = self.home / f"{name}.txt", self.home / f"{name}.json"
+        config = {"name": name, "connector.class": "FileStreamSink", "topics": name, "file": str(output), "password": SECRET}
+        config |= {"value.converter": "org.apache.kafka.connect.json.JsonConverter", "value.converter.schemas.enable": "false"}
+        file.write_text(json.dumps(config))
+        self.kr("topic", "create", name, "-p", 1)
+        self.kr("connect", "apply", file, "--timeout", "90s")
+        if delivered:
+            self.produce(name, delivered)
+            until("the sink has committed", lambda: self.item("connect", "describe", name)["lag"] == 0)
+
+        self.produce(name, ["1", "2", "{broken", "3"])
+        self.kr("wait", "--for", f"connector={name}:failed", "--timeout", "90s")
+        advice = " ".join(self.kr("explain", name, code=3).split())
+        self.assertIn("dead-letter topic", advice)
+        self.assertIn("dead-letter topic", self.kr("connect", "apply", file, code=3))
+
+        def follow(command):
+            words = shlex.split(re.search(f"`kr ({command} [^`]*)`", advice)[1])
+            return self.cluster.kr("-c", "shop", *(file if word == "FILE" else word for word in words)).stdout.decode()
+
+        self.assertIn("{broken", follow("group peek" if delivered else "consume"))
+        settings = dict(re.findall(r"(errors\.[a-z.]+)=([\w-]+)", advice))
+        described = json.loads(follow("connect describe"))
+        described["items"][0]["config"] |= settings
+        file.write_text(json.dumps(described))
+        follow("connect apply")
+        follow("connect restart")
+
+        self.wait_for_lines(output, [*delivered, "1", "2", "3"])
+        dead_letters = settings["errors.deadletterqueue.topic.name"]
+        until("only the bad record is a dead letter", lambda: self.cluster.kr("consume", dead_letters).stdout == b"{broken\n")
+
+    def test_sink_with_a_bad_record_is_repaired_without_loss(self):
+        self.repair_bad_record("new", [])
+        self.repair_bad_record("established", ["0"])
+
+        for worker in self.workers:
+            worker.process.kill()
+            worker.process.wait()
+        self.assertIn("no Connect worker answers", self.kr("pulse", "--fail-on", "alarm", code=3))
+
 
 class Connect3(Workers, unittest.TestCase):
     version = ZOOKEEPER

@@ -45,14 +45,20 @@ fn read_files(args: &ApplyArgs, context: &mut Context) -> Result<Vec<Definition>
     let mut definitions: Vec<Definition> = Vec::new();
     for path in &args.files {
         let unusable = |reason: String| CliError::usage(format!("cannot use {path}: {reason}"));
-        if path.ends_with(".yaml") || path.ends_with(".yml") {
+        let text = read_properties(path, context)?;
+        let is_named_yaml = path.ends_with(".yaml") || path.ends_with(".yml");
+        if is_named_yaml && !file::is_json(&text) {
             return Err(unusable(file::YAML_REFUSAL.to_owned()));
         }
 
-        let text = read_properties(path, context)?;
         for definition in file::parse(&text, args.name.as_deref()).map_err(unusable)? {
             if definitions.iter().any(|known| known.name == definition.name) {
                 return Err(unusable(format!("connector \"{}\" is defined twice", definition.name)));
+            }
+            for key in &definition.ignored_keys {
+                context.warn(&format!(
+                    "warning: {path}: \"{key}\" is ignored, because it is outside \"config\""
+                ));
             }
             definitions.push(definition);
         }
@@ -62,7 +68,7 @@ fn read_files(args: &ApplyArgs, context: &mut Context) -> Result<Vec<Definition>
 
 /// Adds a connector to the plan as unchanged, to be configured, or to be created. Fails if the worker rejects its config.
 async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan) -> Result<(), CliError> {
-    let Definition { name, config, initial_state } = definition;
+    let Definition { name, config, initial_state, .. } = definition;
     let current = connect.find(&name).await?;
     let mut config = config.unmasked(current.as_ref().map(|current| &current.config)).map_err(|key| {
         CliError::usage(format!("cannot apply connector \"{name}\": the value of {key} is a mask, and the worker has no value behind it"))
@@ -82,7 +88,7 @@ async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan)
             "the worker rejects connector \"{name}\": {}",
             listed.join("; ")
         ))
-        .hint("correct the file; nothing was changed"));
+        .hint("correct the file, or check the system that the connector connects to; nothing was changed"));
     }
 
     let action = match current {

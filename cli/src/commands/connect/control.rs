@@ -29,13 +29,15 @@ struct Selection {
 impl Selection {
     /// Returns the selected connectors, and adds a failure for each name that is none.
     async fn read(&self, connect: &Connect, plan: &mut Plan) -> Result<Vec<Summary>, CliError> {
-        let mut connectors = connect.list().await?;
         if self.all {
-            return Ok(connectors);
+            return Ok(connect.list().await?);
         }
 
-        let mut missing: BTreeSet<&String> = self.names.iter().collect();
-        connectors.retain(|connector| missing.remove(&connector.name));
+        let mut missing: BTreeSet<&str> = self.names.iter().map(String::as_str).collect();
+        let connectors = connect.list_named(&missing).await?;
+        for connector in &connectors {
+            missing.remove(connector.name.as_str());
+        }
         for name in missing {
             plan.fail(Failure::of_service(name, &Connect::missing(name)));
         }

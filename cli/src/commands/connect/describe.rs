@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use kr_client::ErrorCode;
 use kr_client::admin::TotalLag;
-use kr_connect::{Connect, Connector, Instance};
+use kr_connect::{Connect, Connector, Instance, State};
 use kr_text::causes::with_causes;
 use kr_text::list::comma_separated;
 
@@ -167,6 +167,9 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
         }
     }
 
+    let failed = connectors.iter().find(|connector| connector.state() == State::Failed);
+    let remedy = failed.map(|connector| connector.summary().remedy()).unwrap_or_default();
+
     let client = client_for_lag(&connect, context).await;
     for connector in connectors {
         let summary = connector.summary();
@@ -188,7 +191,12 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
             kind: connector.kind,
         });
     }
-    context.show(&report)
+
+    let exit = context.show(&report)?;
+    for step in remedy {
+        context.note(&format!("hint: {step}"));
+    }
+    Ok(exit)
 }
 
 /// Returns a client of the cluster that the workers belong to, or the reason why there is none.

@@ -1,4 +1,4 @@
-//! `kr connect list`: lists the connectors, with one request to a worker.
+//! `kr connect list`: lists the connectors with their true states.
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use kr_connect::{State, Summary};
@@ -76,7 +76,11 @@ published!(ConnectorRow, "connect list");
 
 /// Runs `kr connect list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let mut connectors = context.required_connect().await?.list().await?;
+    let connect = context.required_connect().await?;
+    let mut connectors = match args.pattern.as_deref() {
+        Some(name) if !name.is_empty() && !name.contains('*') => connect.list_named(&[name].into()).await?,
+        _ => connect.list().await?,
+    };
     connectors.retain(|connector| {
         let has_name = args.pattern.as_ref().is_none_or(|pattern| matches(pattern, &connector.name));
         has_name && (args.state.is_empty() || args.state.contains(&connector.state))
@@ -86,9 +90,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let failed = failed.map(|connector| operand(&connector.name));
     let exit = context.show(&Report::of(connectors.into_iter().map(ConnectorRow::from).collect()))?;
     if let Some(name) = failed {
-        context.note(&format!(
-            "hint: see the trace with `kr connect describe {name}`, then run `kr connect restart {name}`"
-        ));
+        context.note(&format!("hint: see the trace and the remedy with `kr connect describe {name}`"));
     }
     Ok(exit)
 }

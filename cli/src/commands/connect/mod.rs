@@ -39,7 +39,7 @@ pub enum ConnectCommand {
     ///
     /// Takes the JSON of Connect's API, with or without name and config around it, and properties files. The
     /// worker validates each config first. Keys that the file lacks are removed; --dry-run shows the
-    /// difference. Exits with 3 if a connector then fails.
+    /// difference. Exits with 3 if a connector then fails, even an unchanged one.
     #[command(aliases = ["create", "update"])]
     Apply(apply::ApplyArgs),
     /// Pause connectors

@@ -78,13 +78,13 @@ pub async fn run(command: OffsetCommand, context: &mut Context) -> Result<Exit, 
 async fn list(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let connect = context.required_connect().await?;
     let config = connect.connector(&args.name).await?.config;
-    let row = |entry: &Value| ConnectorOffsetRow {
+    let row = |entry: Value| ConnectorOffsetRow {
         partition: config.mask_in_json(&entry["partition"]),
         offset: config.mask_in_json(&entry["offset"]),
     };
 
-    let mut rows: Vec<_> = connect.offsets(&args.name).await?.iter().map(row).collect();
-    rows.sort_by_key(|row| {
+    let mut rows: Vec<_> = connect.offsets(&args.name).await?.into_iter().map(row).collect();
+    rows.sort_by_cached_key(|row| {
         (row.partition["kafka_topic"].to_string(), row.partition["kafka_partition"].as_i64())
     });
     context.show(&Report::of(rows))
@@ -98,6 +98,9 @@ async fn reset(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliError
     require_stopped(&connector)?;
 
     let mut plan = Plan::default();
-    plan.add(&args.name, ConnectorAction::ResetOffsets { current: connector.into(), offsets });
+    plan.add(
+        &args.name,
+        ConnectorAction::ResetOffsets { current: connector.into(), offsets: offsets.into() },
+    );
     plan.make(&connect, &args.change, context).await
 }

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kr_connect::{Arrival, Connect, Difference, Summary, TargetState};
-use kr_maps::CollectMap;
+use kr_connect::{Connect, Difference, State, Summary, TargetState};
 use kr_ops::connectors::{ConnectorAction, ConnectorSteps};
-use kr_text::shell::operand;
 
 use super::row::StateFields;
 use crate::change::connectors;
@@ -93,13 +91,15 @@ published!(
 #[derive(Default)]
 pub(super) struct Plan {
     actions: BTreeMap<String, ConnectorAction>,
+    /// States to wait for.
+    goals: BTreeMap<String, TargetState>,
     report: Report<ConnectorOutcome>,
 }
 
 impl Plan {
     pub(super) fn add(&mut self, name: &str, action: ConnectorAction) {
         let (outcome, differences) = match &action {
-            ConnectorAction::Create(config, _) => {
+            ConnectorAction::Create(config, _) | ConnectorAction::Restore(config, _) => {
                 ("created", kr_connect::Config::default().differences(config))
             }
             ConnectorAction::Configure { current, config } => ("updated", current.config.differences(config)),
@@ -115,6 +115,7 @@ impl Plan {
             after,
         });
 
+        self.goals.extend(action.goal().map(|goal| (name.to_owned(), goal)));
         if self.actions.insert(name.to_owned(), action).is_none() {
             self.report.items.push(ConnectorOutcome {
                 connector: name.to_owned(),
@@ -125,8 +126,12 @@ impl Plan {
         }
     }
 
-    /// Adds a connector that needs no change.
+    /// Adds a connector that needs no change. It must still reach its state, so that a repeated command has the same result.
     pub(super) fn keep(&mut self, connector: &Summary) {
+        if matches!(connector.state, State::Failed | State::Unassigned | State::Changing) {
+            self.goals.insert(connector.name.clone(), connector.target);
+        }
+
         let result = Some(StateFields::of(connector));
         self.report.items.push(ConnectorOutcome {
             connector: connector.name.clone(),
@@ -148,11 +153,7 @@ impl Plan {
         args: &WaitingChangeArgs,
         context: &mut Context,
     ) -> Result<Exit, CliError> {
-        let mut goals: BTreeMap<String, TargetState> = self
-            .actions
-            .iter()
-            .filter_map(|(name, action)| Some((name.clone(), action.goal()?)))
-            .collect_map();
+        let mut goals = self.goals.clone();
         let mut report = self.send(connect, &args.change, context).await?;
         // A connector whose change failed has no row, and is not waited for.
         goals.retain(|name, _| report.items.iter().any(|row| row.connector == *name));
@@ -160,13 +161,11 @@ impl Plan {
             return context.show(&report);
         }
 
-        let results = match connect.wait_for(&goals).await {
+        let results = match connectors::wait(connect, &goals).await {
             Ok(results) => results,
             Err(error) => {
                 context.show(&report)?;
-                return Err(
-                    CliError::from(error).hint("the change was made; see its result with `kr connect list`")
-                );
+                return Err(error);
             }
         };
         for row in &mut report.items {
@@ -176,10 +175,10 @@ impl Plan {
         }
         let exit = context.show(&report)?;
 
-        match results.iter().find(|(_, (arrival, _))| *arrival != Arrival::Reached) {
-            Some((name, (arrival, _))) => Err(not_reached(name, *arrival, goals[name])),
-            None => Ok(exit),
-        }
+        connectors::require_reached(&results, &goals, |name| {
+            report.items.iter().any(|row| row.connector == name && row.outcome != UNCHANGED)
+        })?;
+        Ok(exit)
     }
 
     /// Makes changes that are complete with the worker's answer.
@@ -199,7 +198,7 @@ impl Plan {
         change: &ChangeArgs,
         context: &mut Context,
     ) -> Result<Report<ConnectorOutcome>, CliError> {
-        let Self { actions, mut report } = self;
+        let Self { actions, mut report, .. } = self;
         report.applied = Some(!change.dry_run);
         if actions.is_empty() {
             return Ok(report);
@@ -216,22 +215,4 @@ impl Plan {
         .await?;
         Ok(report)
     }
-}
-
-fn not_reached(name: &str, arrival: Arrival, goal: TargetState) -> CliError {
-    let word = operand(name);
-    if arrival == Arrival::Failed {
-        return CliError::new(
-            Kind::Condition,
-            format!("the change was made, but connector \"{name}\" has failed"),
-        )
-        .hint(format!(
-            "solve the cause in `kr connect describe {word}`, then run `kr connect restart {word}`"
-        ));
-    }
-    CliError::new(
-        Kind::Condition,
-        format!("the change was made, but connector \"{name}\" is not {} yet", goal.name()),
-    )
-    .hint(format!("follow it with `kr connect describe {word}`, or wait longer with --timeout"))
 }

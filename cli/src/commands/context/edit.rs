@@ -16,7 +16,7 @@ use crate::config::import::{self, SecretDestination, secret_file};
 use crate::config::paths::PathBase;
 use crate::config::property_file::Syntax;
 use crate::config::secrets::{self, SecretReference};
-use crate::config::store::EXPECTATION_KEYS;
+use crate::config::store::{EXPECTATION_KEYS, is_connect_property};
 use crate::config::{Color, Store};
 use crate::error::unanswered;
 
@@ -148,7 +148,8 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
 
     let is_unchanged = toml_edit::ser::to_string(&flat(table)).unwrap_or_default() == before;
-    if is_unchanged && !args.expectations.is_empty() {
+    let names_workers = settings.properties.iter().any(|(key, _)| is_connect_property(key));
+    if is_unchanged && (names_workers || !args.expectations.is_empty()) {
         context.note(&format!("context \"{}\" is unchanged", args.name));
         return Ok(Exit::DONE);
     }
@@ -184,23 +185,28 @@ fn check_editable(args: &EditArgs, store: &Store, file: &Path, context: &Context
     let Some(entry) = store.contexts.get(name) else {
         return Err(store.unknown(name, file));
     };
-    if entry.is_dev() && !changes_only_expectations(args, context) {
+    if entry.is_dev() && !changes_only_kept_settings(args, context) {
         let message = format!("context \"{name}\" is managed by `kr dev`");
         return Err(CliError::new(Kind::Refused, message).hint("create another one with `kr context add`"));
     }
     Ok(())
 }
 
-fn changes_only_expectations(args: &EditArgs, context: &Context) -> bool {
+/// Returns true if the options change only what `kr dev` keeps: expectations, and the workers of Kafka Connect.
+fn changes_only_kept_settings(args: &EditArgs, context: &Context) -> bool {
+    let properties = properties_of_options(context);
     let has_connection_options = !context.global.bootstrap.is_empty()
         || context.global.command_config.is_some()
         || context.global.sasl_password_stdin
-        || !properties_of_options(context).is_empty();
+        || properties.iter().any(|(key, _)| !is_connect_property(key));
     let has_other_options = has_connection_options
         || args.safety != SafetyArgs::default()
-        || args.unset.iter().any(|key| !EXPECTATION_KEYS.contains(&key.as_str()));
-    let names_expectations = !args.expectations.is_empty() || !args.unset.is_empty();
-    names_expectations && !has_other_options
+        || args
+            .unset
+            .iter()
+            .any(|key| !EXPECTATION_KEYS.contains(&key.as_str()) && !is_connect_property(key));
+    let names_settings = !args.expectations.is_empty() || !args.unset.is_empty() || !properties.is_empty();
+    names_settings && !has_other_options
 }
 
 /// Removes a property of a context, or else a setting. Returns false if there is neither. The bootstrap servers cannot be

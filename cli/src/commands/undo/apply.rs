@@ -6,6 +6,7 @@ use kr_client::journal::JournalEntry;
 use kr_client::journal::Outcome;
 use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
 use kr_connect::Connect;
+use kr_maps::CollectMap;
 use kr_ops::send::Target;
 use kr_ops::topic::connectors::Workers;
 use kr_ops::undo::connector_secrets::SuppliedSecrets;
@@ -262,7 +263,15 @@ async fn apply_to_connectors(
         .await?;
     }
     report.failures.append(&mut incomplete);
-    print(report, context)
+    let exit = print(report, context)?;
+
+    if exit == Exit::DONE && !args.change.dry_run {
+        let goals =
+            actions.iter().filter_map(|(name, action)| Some((name.clone(), action.goal()?))).collect_map();
+        let arrivals = change::connectors::wait(connect, &goals).await?;
+        change::connectors::require_reached(&arrivals, &goals, |_| true)?;
+    }
+    Ok(exit)
 }
 
 fn print(report: Report<RestoredValue>, context: &mut Context) -> Result<Exit, CliError> {

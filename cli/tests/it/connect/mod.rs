@@ -1,5 +1,7 @@
 //! `kr connect`, and connectors in the diagnosis, against a fake worker and a fake cluster.
 
+mod files;
+mod outages;
 mod topic_users;
 pub mod worker;
 
@@ -141,7 +143,7 @@ fn apply_shows_the_difference_and_can_be_undone() {
     project.expect("connect apply ~/archive.properties", 0, "archive    updated  running");
     project.expect("connect apply ~/archive.properties", 0, "unchanged");
     assert!(project.journal().contains("(hidden)"));
-    project.expect("undo apply last", 0, "file=/missing/out");
+    project.expect("undo apply last", 3, "file=/missing/out");
     assert_eq!(project.config("archive"), before);
 }
 
@@ -191,6 +193,45 @@ fn deletion_is_undone_with_config_and_state() {
 }
 
 #[test]
+fn old_worker_restores_a_paused_connector_but_refuses_an_initial_state() {
+    let project = Project::new();
+    project.worker.state().is_old = true;
+    project.expect("connect pause mirror", 0, "paused");
+    project.expect("connect delete mirror --yes", 0, "deleted");
+    project.expect("undo apply last", 0, "runs briefly");
+    project.expect("connect list mirror", 0, "paused");
+
+    project
+        .write("a.json", r#"{"initial_state": "PAUSED", "config": {"connector.class": "FileStreamSink"}}"#);
+    project.expect("connect apply ~/a.json --name a", 1, "needs workers of Kafka 3.7");
+}
+
+#[test]
+fn reset_of_no_offsets_can_be_undone() {
+    let project = Project::new();
+    project.expect("connect stop mirror", 0, "stopped");
+    project.expect("connect offset reset mirror --yes", 0, "reset");
+    project.expect("undo apply last --yes", 0, "0 offsets");
+}
+
+#[test]
+fn too_many_offsets_are_refused() {
+    let project = Project::new();
+    project.worker.state().connectors.get_mut("mirror").unwrap().offsets = vec![json!({}); 100_001];
+    project.expect("connect offset list mirror --timeout 1h", 1, "it has 100001 offsets");
+}
+
+#[test]
+fn dev_context_takes_workers_but_no_other_properties() {
+    let project = Project::with_rules("managed_by = \"kr dev\"");
+    let edit = format!("context edit prod --connect-url {}", project.worker.url);
+    project.expect("context edit prod --unset connect.url", 0, "changed context");
+    project.expect(&format!("{edit} -X client.id=a"), 6, "managed by");
+    project.expect(&edit, 0, "changed context");
+    project.expect(&edit, 0, "unchanged");
+}
+
+#[test]
 fn references_to_secrets_do_not_block_an_undo() {
     let project = Project::new();
     project.add(
@@ -221,7 +262,11 @@ fn deleted_connector_is_restored_with_a_supplied_secret() {
 
     project.expect(&format!("{undo} --secret archive:password={SECRET}"), 2, "needs a reference");
     project.expect(&format!("{undo} --secret {SECRET}"), 2, "use one of archive:password");
-    project.expect(&format!("{undo} --secret archive:password=file:~/secret"), 0, "running");
+    project.expect(
+        &format!("{undo} --secret archive:password=file:~/secret"),
+        3,
+        "connector \"archive\" has failed",
+    );
     assert_eq!(project.config("archive"), before);
 }
 
@@ -239,7 +284,7 @@ fn changed_secret_does_not_block_the_undo_of_other_keys() {
     assert_eq!(project.config("archive")["file"], before["file"]);
     assert_eq!(project.config("archive")["password"], "newer");
 
-    project.expect(&format!("{undo} --secret archive:password=file:~/secret"), 0, "password=(hidden)");
+    project.expect(&format!("{undo} --secret archive:password=file:~/secret"), 3, "password=(hidden)");
     assert_eq!(project.config("archive"), before);
     project.expect(&undo, 1, "already undone");
 }
@@ -306,7 +351,7 @@ fn rebalance_and_empty_error_are_retried() {
 #[test]
 fn huge_response_is_refused() {
     let project = Project::new();
-    project.worker.state().next_answers.push_back((200, " ".repeat(33 << 20)));
+    project.worker.state().next_answers.extend(vec![(200, " ".repeat(33 << 20)); 2]);
     project.expect("connect list --timeout 1h", 1, "the response is larger than 32");
 }
 

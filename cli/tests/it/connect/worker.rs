@@ -33,7 +33,7 @@ pub struct State {
     pub connectors: BTreeMap<String, FakeConnector>,
     /// True if `/missing` has been created, so that restarted tasks work.
     pub is_repaired: bool,
-    /// True to ignore the parameters of a restart, as Kafka 2 does.
+    /// True to ignore the parameters of a restart and to reject an initial state, as Kafka 2 does.
     pub is_old: bool,
     /// Answers to the next requests, with their bodies as text.
     pub next_answers: VecDeque<(u16, String)>,
@@ -147,6 +147,10 @@ impl State {
             return error(409, &format!("Connector {name} already exists"));
         }
 
+        if self.is_old && body.get("initial_state").is_some() {
+            return error(500, "Unrecognized field \"initial_state\" (class CreateConnectorRequest)");
+        }
+
         let state = ["PAUSED", "STOPPED"]
             .into_iter()
             .find(|state| body["initial_state"] == *state)
@@ -177,6 +181,7 @@ impl State {
             (_, ["offsets"], _) if connector.state != "STOPPED" => {
                 error(400, "Connectors must be in the STOPPED state")
             }
+            ("PATCH", ["offsets"], _) if body["offsets"] == json!([]) => error(400, "no offsets"),
             (_, ["offsets"], _) => {
                 connector.offsets = body["offsets"].as_array().cloned().unwrap_or_default();
                 (200, json!({"message": "done"}))

@@ -320,6 +320,7 @@ pub(crate) fn with_sink(state: State, other_cluster: Option<&str>, problem: Opti
         running_tasks: 0,
         failed_tasks: vec![0],
         cause: None,
+        has_unreadable_record: false,
         workers: Default::default(),
         group: Some("billing".to_owned()),
         topics: Vec::new(),

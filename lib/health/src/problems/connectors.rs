@@ -9,11 +9,13 @@ use super::declaration::Problem;
 use crate::cause::Cause;
 use crate::check_id::CheckId;
 use crate::data::Data;
+use crate::fact::Missing;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule, Symptom};
 use crate::target::Target;
 
+pub(super) const DOWN: Problem = Problem::of_cluster(174, &[]);
 pub(super) const FAILED: Problem = Problem::of_cluster(175, &[CheckId::FailedConnector]);
 pub(super) const IDLE: Problem = Problem::of_cluster(176, &[CheckId::UnassignedConnector]);
 
@@ -54,7 +56,18 @@ fn foreign_workers(facts: &Facts) -> Vec<Symptom> {
 }
 
 pub(crate) fn find(facts: &Facts) -> Vec<Cause> {
+    if let Some(Missing::NoAnswer(why)) = facts.connect.why_missing() {
+        return vec![workers_down(why)];
+    }
     facts.connect.connectors.iter().filter_map(|connector| cause_of(facts, connector)).collect()
+}
+
+fn workers_down(why: &str) -> Cause {
+    Cause::new(CauseKind::ConnectDown, "Connect workers", "no Connect worker answers")
+        .error()
+        .because([why.to_owned()])
+        .then("start the workers, because no connector runs without them")
+        .then("if they run, test the connection from this machine: `kr context doctor`")
 }
 
 /// Returns the cause for a connector that has failed, lacks a worker, or is paused or stopped while its group has a problem.
@@ -69,11 +82,10 @@ fn cause_of(facts: &Facts, connector: &Summary) -> Option<Cause> {
     let name = operand(&connector.name);
     let idle = |what: &str| Cause::new(CauseKind::IdleConnector, &target, format!("{target} {what}")).noted();
     let mut cause = match connector.state {
-        State::Failed => Cause::new(CauseKind::FailedConnector, &target, format!("{target} has failed"))
-            .error()
-            .because([connector.describe()])
-            .then(format!("solve that cause; `kr connect describe {name}` shows the trace"))
-            .then(format!("run `kr connect restart {name}`, because Connect restarts no failed task")),
+        State::Failed => {
+            let failed = Cause::new(CauseKind::FailedConnector, &target, format!("{target} has failed"));
+            Cause { next: connector.remedy(), ..failed.error().because([connector.describe()]) }
+        }
         State::Unassigned => idle("lacks a worker")
             .then("start the missing worker; the others take over after scheduled.rebalance.max.delay.ms, by default 5 minutes")
             .then(format!("follow it with `kr connect describe {name}`")),

@@ -70,6 +70,7 @@ impl CauseKind {
             Self::SlowGroup => &slow_group::PROBLEM,
             Self::FlappingBroker => &flapping_broker::PROBLEM,
             Self::ExpiringCertificate => &expiring_certificate::PROBLEM,
+            Self::ConnectDown => &connectors::DOWN,
             Self::FailedConnector => &connectors::FAILED,
             Self::IdleConnector => &connectors::IDLE,
         }

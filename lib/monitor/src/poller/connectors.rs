@@ -17,7 +17,10 @@ const PAUSE: Duration = Duration::from_secs(10);
 /// Reads the connectors once.
 pub async fn read(connect: &Connect, client: &Client) -> UnrecordedObservation {
     let facts = kr_collect::connectors(connect, client).await;
-    UnrecordedObservation::Connectors(facts.map_err(|error| UnknownReason::Failed(error.to_string().into())))
+    UnrecordedObservation::Connectors(facts.map_err(|unread| {
+        let why = unread.error.to_string().into();
+        if unread.are_workers_down { UnknownReason::Unreachable(why) } else { UnknownReason::Failed(why) }
+    }))
 }
 
 /// Polls until the receiver is dropped.

@@ -283,8 +283,9 @@ async fn connectors(client: &Client, wanted: &Wanted, gaps: &mut Gaps) -> Fact<A
     let Some(connect) = &wanted.connect else { return Fact::unread() };
     match kr_collect::connectors(connect, client).await {
         Ok(facts) => Fact::complete(facts.into()),
-        Err(error) => {
-            Fact::missing(gaps.unavailable(Data::Connectors, Failure::of_service("connectors", &error)))
+        Err(kr_collect::UnreadConnectors { error, are_workers_down }) => {
+            let unavailable = gaps.unavailable(Data::Connectors, Failure::of_service("connectors", &error));
+            Fact::missing(if are_workers_down { Missing::NoAnswer(error.to_string()) } else { unavailable })
         }
     }
 }

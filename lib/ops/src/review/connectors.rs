@@ -1,5 +1,6 @@
 //! Steps that change connectors of Kafka Connect.
 
+use kr_client::safety::Operation;
 use kr_connect::{Difference, TargetState};
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
@@ -23,6 +24,14 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
         step.targets.push(name.clone());
         add_effects(name, action, &mut step);
 
+        if let ConnectorAction::Restore(_, state @ (TargetState::Paused | TargetState::Stopped)) = action {
+            step.operations.push(Operation::CONNECT_STATE);
+            warnings.push(format!(
+                "on workers before Kafka 3.7, connector \"{name}\" runs briefly before it is {}",
+                state.name()
+            ));
+        }
+
         let lost = action.lost_secrets();
         if !lost.is_empty() {
             let keys = comma_separated(&lost);
@@ -45,7 +54,7 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
 
 fn verb_and_risk(action: &ConnectorAction) -> (&'static str, Risk) {
     match action {
-        ConnectorAction::Create(..) => ("create", Risk::Careful),
+        ConnectorAction::Create(..) | ConnectorAction::Restore(..) => ("create", Risk::Careful),
         ConnectorAction::Configure { .. } => ("update", Risk::Careful),
         ConnectorAction::Restart { is_only_failed: true, .. } => ("restart", Risk::Routine),
         ConnectorAction::Restart { .. } => ("restart", Risk::Careful),
@@ -60,7 +69,9 @@ fn verb_and_risk(action: &ConnectorAction) -> (&'static str, Risk) {
 /// Adds the effect of an action on the connector `name` to the step, and a row for each config that changes.
 fn add_effects(name: &str, action: &ConnectorAction, step: &mut Step) {
     let effect = match action {
-        ConnectorAction::Create(config, _) => format!("a new {}", config.class()),
+        ConnectorAction::Create(config, _) | ConnectorAction::Restore(config, _) => {
+            format!("a new {}", config.class())
+        }
         ConnectorAction::Configure { current, config } => {
             for Difference { key, before, after } in current.config.differences(config) {
                 let [before, after] =

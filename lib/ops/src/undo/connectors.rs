@@ -118,7 +118,7 @@ async fn restoration(
                 now: counted(offset_count, "offset"),
                 then: counted(before.len(), "offset"),
                 is_as_left: offset_count == 0,
-                action: Some(ConnectorAction::SetOffsets(before.clone())),
+                action: Some(ConnectorAction::SetOffsets(before.as_slice().into())),
                 missing: Vec::new(),
             }
         }
@@ -149,7 +149,7 @@ fn restoration_of_absent(
     }
     Ok(Restoration {
         then: state.name().to_owned(),
-        action: Some(ConnectorAction::Create(config, state)),
+        action: Some(ConnectorAction::Restore(config, state)),
         ..stays_absent
     })
 }

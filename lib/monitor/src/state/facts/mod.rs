@@ -94,7 +94,12 @@ impl ClusterState {
 
     /// Returns the facts about the nodes of the snapshot, together with these topics and groups.
     fn facts_with(&self, topics: Vec<Topic>, groups: Vec<Arc<GroupSummary>>) -> Facts {
-        let connect = self.unrecorded.connect.clone().and_then(Result::ok);
+        let connect = match &self.unrecorded.connect {
+            Some(Ok(facts)) => Fact::complete(Arc::clone(facts)),
+            Some(Err(UnknownReason::Unreachable(why))) => Fact::missing(Missing::NoAnswer(why.to_string())),
+            Some(Err(_)) | None => Fact::unread(),
+        };
+
         Facts {
             no_answer: self.connection_error(),
             is_login_failed: self.unrecorded.advice.is_login,
@@ -111,7 +116,7 @@ impl ClusterState {
             unread_groups: self.unread_groups().map(|(id, _)| Arc::clone(id)).collect(),
             // The polls search the partitions in turns.
             transactions: Fact::selection(self.diagnosis.transactions.found.clone()),
-            connect: connect.map_or_else(Fact::unread, Fact::complete),
+            connect,
             history: Fact::new(history::of(self), self.missing_history()),
             now_ms: self.now.0,
             ..Facts::unread()
