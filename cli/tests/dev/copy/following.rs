@@ -78,6 +78,22 @@ fn shorter_retention_of_the_target_stays_until_the_user_raises_it() {
 }
 
 #[test]
+fn run_without_progress_raises_only_a_default_retention() {
+    let clusters = Clusters::with_orders("");
+    let night = format!("{COPY} --verify --yes");
+    clusters.done("topic config unset orders retention.ms -c old --yes");
+    clusters.done(&night);
+
+    clusters.done("topic config set orders retention.ms=-1 -c old --yes");
+    clusters.forget();
+    clusters.says(&night, 0, &["now has retention.ms=-1"]);
+
+    clusters.done("topic config set orders retention.ms=1d -c new --yes");
+    clusters.forget();
+    clusters.says(&night, 3, &["retention.ms=86400000 instead"]);
+}
+
+#[test]
 fn records_are_copied_although_the_target_rejects_a_change() {
     let clusters = Clusters::with_orders("");
     clusters.done("topic config set orders retention.ms=3600000 -c old --yes");

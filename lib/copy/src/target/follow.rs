@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{ConfigEdit, ConfigTarget};
+use kr_client::admin::{ConfigEdit, ConfigSource, ConfigTarget};
 use kr_ops::change::{Change, PartitionIncrease};
 use kr_ops::config::key_change::KeyChange;
 use kr_ops::error::OpsError;
@@ -105,16 +105,33 @@ impl ClusterCopy {
         }
     }
 
+    /// Returns the configs with which a target follows a retention that its source or -C has raised.
+    fn raised_retention(&self, name: &str) -> TopicConfigs {
+        let topic = &self.topics[name];
+        let earlier = &topic.progress.state.source_configs;
+        if self.keeps_as_much(name, earlier) {
+            return configs_to_keep_as_much(&topic.configs, &self.wanted_configs(name));
+        }
+
+        // A copy creates its target with the overrides of the source, so one that the target lacks counts as set since.
+        if earlier.is_empty() && topic.is_continued {
+            let mut with_overrides = topic.configs.clone();
+            with_overrides.extend(self.source.contents.topics[name].configs.clone().unwrap_or_default());
+            let raised = configs_to_keep_as_much(&topic.configs, &self.with_config_options(with_overrides));
+
+            let mut own = topic.config_entries.iter().filter(|entry| entry.source == ConfigSource::Topic);
+            if own.all(|entry| !raised.contains_key(&entry.name)) {
+                return raised;
+            }
+        }
+        configs_to_keep_as_much(&topic.configs, &self.with_config_options(topic.configs.clone()))
+    }
+
     fn needed_changes(&self, name: &str, gets_records: bool) -> Following {
         let topic = &self.topics[name];
         let described = &self.source.contents.topics[name];
         let wanted = self.wanted_configs(name);
-
-        // Unless the source has raised its retention, only -C raises that of the target.
-        let has_kept_as_much = self.keeps_as_much(name, &topic.progress.state.source_configs);
-        let to_keep =
-            if has_kept_as_much { wanted.clone() } else { self.with_config_options(topic.configs.clone()) };
-        let mut configs = configs_to_keep_as_much(&topic.configs, &to_keep);
+        let mut configs = self.raised_retention(name);
 
         // A topic that was switched back after a cut-over gets no further records.
         if gets_records && self.needs_create_time(&topic.configs) {
