@@ -59,3 +59,23 @@ fn requests_stay_within_max_request_size() {
     clusters.says(&format!("produce orders large -c old -p 0 {limit}"), 1, &["max.request.size=20000"]);
     assert_eq!(clusters.values("orders -c old -p 0 -o -1"), "small");
 }
+
+#[test]
+fn source_recreated_with_fewer_partitions_is_refused_while_the_target_has_earlier_records() {
+    let clusters = Clusters::up("");
+    let copy = "copy orders --from old --to new --verify --yes";
+    clusters.done("topic create orders -c old -p 2");
+    clusters.produce("orders -c old -p 1", 0..2);
+    clusters.done(copy);
+
+    clusters.done("topic delete orders -c old --yes");
+    clusters.done("topic create orders -c old -p 1");
+    clusters.produce("orders -c old", 2..4);
+    for _ in 0..2 {
+        clusters.says(copy, 3, &["its source was created again"]);
+    }
+
+    clusters.done("topic trim orders -c new --to end --yes");
+    clusters.done(copy);
+    assert_eq!(clusters.values("orders -c new"), "2 3");
+}

@@ -56,7 +56,7 @@ impl SeenTopics {
 
 impl ClusterCopy {
     /// Returns true if all partitions of a cluster's topics are selected from their first record. An archive has its own gaps.
-    fn copies_whole_topics(&self) -> bool {
+    pub(super) fn copies_whole_topics(&self) -> bool {
         let selection = &self.source.selection;
         self.source.client().is_some()
             && matches!(selection.start, StartAt::Earliest)

@@ -59,6 +59,8 @@ impl ClusterCopy {
         self.client
             .prepare_to_produce(&left.keys().map(|partition| self.target_of(partition)).collect::<Vec<_>>());
         self.resume(self.existing_partitions(), observer).await?;
+        self.check_extra_partitions().await;
+
         let mut warnings = Vec::new();
         for name in self.topics.keys().cloned().collect::<Vec<_>>() {
             let starts =
@@ -69,6 +71,25 @@ impl ClusterCopy {
         }
         warn_each(observer, warnings);
         Ok(())
+    }
+
+    /// Gives up the targets of new copies that have records in partitions which their sources lack. A source that is created
+    /// again with fewer partitions may leave no other trace.
+    async fn check_extra_partitions(&mut self) {
+        if self.options.appends || self.options.only_compares || !self.copies_whole_topics() {
+            return;
+        }
+
+        let mut extra = Vec::new();
+        for (name, topic) in self.topics.iter().filter(|(_, topic)| !topic.is_continued) {
+            let indexes = self.source.contents.topics[name].partitions..topic.partitions;
+            extra.extend(indexes.map(|index| partition_of(name, index)));
+        }
+
+        for (partition, log) in self.locate(extra, IsolationLevel::ReadUncommitted).await {
+            self.topic_mut(&partition).has_other_records |= !log.is_empty();
+        }
+        self.drop_topics_with_other_records();
     }
 
     /// Handles a target that lacks the first selected records, and returns a warning if one is needed. `first_copy` is the
