@@ -6,7 +6,7 @@ use kr_client::produce::Transaction;
 use kr_client::{NewRecord, Producer, ProducerOptions};
 use rand::RngExt;
 
-use super::{DAY_MS, Nights};
+use super::{DAY_MS, MIRROR, Nights};
 use crate::within;
 
 /// Loss that a night must find. All are planted in `orders`, so that `events` keeps its segments.
@@ -76,7 +76,7 @@ impl Nights {
         let users: String = (0..4).map(|_| format!("k{}:{day}\n", self.rng.random_range(0..12))).collect();
         self.clusters.send("users -c old -K :", users);
 
-        // Each change happens at least twice in four weeks.
+        // Each change happens at least once in two weeks.
         let line = match day % 14 {
             1 => format!("group create console-{day} -t events --to latest --yes"),
             2 | 6 | 11 => "group reset app -t events -t orders --to latest --yes".to_owned(),
@@ -86,6 +86,10 @@ impl Nights {
                 format!("topic add-partitions orders {} --yes", self.partitions)
             }
             5 => {
+                // This run stores the earlier retention in the progress files.
+                self.needs_progress = true;
+                assert_eq!(self.verify(&format!("{MIRROR} --yes")), 0);
+
                 self.retention_days += 10;
                 format!(
                     "topic config set orders retention.ms={}d compression.type=zstd --yes",

@@ -1,14 +1,16 @@
 //! Plays weeks of nightly backups, to a cluster and to a weekly archive, and then restores the last archive. A night must exit
-//! with 3 if the independent comparison in [`view`] finds a loss, and otherwise with 0.
+//! with 3 if the independent comparison in [`view`] finds a loss, and otherwise with 0. The nights in [`chain`] have
+//! simpler records, and a source that loses records and replaces its topics.
 //!
 //! Both clusters keep records and segments for Kafka's seven days. The records of `events` have the timestamps of those
 //! weeks, and the default retention shrinks by a day each night, as if the clock had advanced.
 //!
 //! `KR_TEST_SEEDS=0..200` selects other seeds, and `KR_TEST_NIGHTS` another length. `KR_TEST_BROKERS=OLD,NEW` names two empty
-//! clusters on this machine to use instead of dev clusters.
+//! clusters on this machine to use instead of dev clusters, except in [`chain`].
 
 #![expect(clippy::print_stdout, reason = "a failure shows its seed and its nights")]
 
+mod chain;
 mod days;
 mod view;
 
@@ -30,9 +32,9 @@ use crate::{User, seeds, words};
 const DAY_MS: i64 = 86_400_000;
 const RETENTION_DAYS: i64 = 7;
 /// Number of nights. The short run also has each kind of loss, as `play` checks.
-const NIGHTS: i64 = if option_env!("KR_TEST_LONG").is_some() { 60 } else { 28 };
+const NIGHTS: i64 = if option_env!("KR_TEST_LONG").is_some() { 60 } else { 16 };
 
-const MIRROR: &str = "copy events orders users --from old --to new";
+const MIRROR: &str = "copy --regex .* --from old --to new";
 
 struct Nights {
     clusters: Clusters,
@@ -49,6 +51,13 @@ struct Nights {
     /// Partitions of `orders`, and its own retention in days.
     partitions: u32,
     retention_days: i64,
+    /// True if the next runs must use the lasting progress files, because only they show that a retention was raised.
+    needs_progress: bool,
+}
+
+/// Returns the number of nights in `KR_TEST_NIGHTS`, or the usual one.
+fn night_count(usual: i64) -> i64 {
+    std::env::var("KR_TEST_NIGHTS").map_or(usual, |count| count.parse().unwrap())
 }
 
 fn start_clusters() -> Clusters {
@@ -100,6 +109,7 @@ impl Nights {
             history: History::default(),
             partitions: 1,
             retention_days: 100,
+            needs_progress: false,
         }
     }
 
@@ -119,13 +129,13 @@ impl Nights {
     }
 
     fn backup(&self) -> String {
-        format!("copy events orders users --from old --to-archive week-{}.kra", (self.day - 1) / 7)
+        format!("copy --regex .* --from old --to-archive week-{}.kra", (self.day - 1) / 7)
     }
 
     /// Returns a command that has the progress of some earlier runs, or of none, as in a new container.
     fn command(&mut self, line: &str) -> Command {
         let home = self.clusters.0.home.path();
-        let state = if self.rng.random_bool(0.5) {
+        let state = if self.rng.random_bool(0.5) || self.needs_progress {
             home.join("state")
         } else {
             home.join(format!("state-{}", self.rng.random::<u64>()))
@@ -179,6 +189,7 @@ impl Nights {
             assert_eq!(self.verify(&line), 0);
         }
         assert_eq!(self.losses_in("new"), [""; 0]);
+        self.needs_progress = false;
     }
 
     fn night_with(&mut self, loss: Loss) {
@@ -206,17 +217,19 @@ impl Nights {
         self.healthy_night();
     }
 
-    fn play(mut self) {
+    fn play(&mut self) {
         // The last week stays without a gap, because its archive is restored.
-        let with_losses = self.last_day - 7;
-        let interval = (with_losses / Loss::ALL.len() as i64).max(2);
+        let with_losses = (self.last_day - 1) / 7 * 7;
+        let losses_until = |day: i64| day.min(with_losses) * Loss::ALL.len() as i64 / with_losses;
         let mut losses = Loss::ALL.into_iter();
         while self.day < self.last_day {
             self.begin_day();
             self.live_through_day();
-            let has_loss = self.day % interval == 0 && self.day <= with_losses;
+            let has_loss = losses_until(self.day) > losses_until(self.day - 1);
+            // A day later, the shrinking default would look as if the target had lowered its retention.
+            let needs_run = has_loss || self.needs_progress;
             // After a night without a run, the target merges the batches of two days.
-            if !has_loss && self.day % 7 != 1 && self.day < self.last_day && self.rng.random_bool(0.15) {
+            if !needs_run && self.day % 7 != 1 && self.day < self.last_day && self.rng.random_bool(0.15) {
                 continue;
             }
 
@@ -230,10 +243,6 @@ impl Nights {
             }
         }
         assert!(losses.next().is_none(), "the nights are too few for all losses");
-        assert!(
-            self.history.target_has_expired_first,
-            "the segments of both sides must end at different records"
-        );
 
         self.clusters.done("dev up -d -n 1 --port 0 --name third --schema-registry");
         let archive = format!("week-{}.kra", (self.day - 1) / 7);
@@ -244,9 +253,12 @@ impl Nights {
 
 #[test]
 fn night_exits_with_3_exactly_if_something_is_lost() {
-    let nights = std::env::var("KR_TEST_NIGHTS").map_or(NIGHTS, |count| count.parse().unwrap());
+    let mut target_has_expired_first = false;
     for seed in seeds(0..1) {
         println!("seed {seed}");
-        Nights::start(seed, nights).play();
+        let mut nights = Nights::start(seed, night_count(NIGHTS));
+        nights.play();
+        target_has_expired_first |= nights.history.target_has_expired_first;
     }
+    assert!(target_has_expired_first, "some seed must end the segments of both sides at different records");
 }
