@@ -323,11 +323,12 @@ impl Archive {
             failure(format!("{name} is damaged from byte {start} to {end}, so any topic may lack records"))
         };
         let cut = (complete < self.size).then(|| {
-        if self.is_salvaged {
-        return failure(format!("{name} is incomplete: its last run has no end"));
-        }
-        let message = format!("{name} is incomplete: its last run has no end, so only the earlier runs in its first {complete} bytes are used");
-        failure(message).hint(SALVAGE_HINT)
+            let message = format!("{name} is incomplete: its last run has no end");
+            if self.is_salvaged {
+                return failure(message);
+            }
+            failure(format!("{message}, so only the earlier runs in its first {complete} bytes are used"))
+                .hint(SALVAGE_HINT)
         });
         self.holes.iter().map(hole).chain(cut).collect()
     }
