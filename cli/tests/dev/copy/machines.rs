@@ -70,3 +70,17 @@ fn broker_that_rejects_the_producer_id_of_a_copy_gives_out_another() {
     clusters.produce("orders -c old -p 0", 10..11);
     assert_eq!(clusters.item(COPY)["records"], 1);
 }
+
+#[test]
+fn group_is_rewound_in_a_quiet_partition_after_a_run_on_another_machine() {
+    let clusters = Clusters::with_orders("");
+    let copy = "copy orders --from old --to new --verify --yes";
+    clusters.done(copy);
+
+    clusters.produce("orders -c old -p 1", 0..1);
+    clusters.done("group reset billing -c old -t orders:0 --to latest --yes");
+    clusters.done(&format!("{copy} --progress-dir other"));
+
+    clusters.done("group reset billing -c old -t orders:0 --to 8 --yes");
+    assert_eq!(clusters.item(copy)["offsets"][0]["target"], 6);
+}

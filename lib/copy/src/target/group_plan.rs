@@ -40,7 +40,11 @@ impl ClusterCopy {
     ) -> bool {
         let found = &self.topics[&*partition.topic].progress.state.found;
         let was_found = found.contains(&(group.to_owned(), partition.partition.0, committed.offset.0));
-        !is_of_consumer(committed) && (self.discovered.contains(partition) || was_found)
+
+        // A run also commits offsets in the partitions to which it has added no records.
+        let whole_topic = partition_of(&partition.topic, 0)..=partition_of(&partition.topic, i32::MAX);
+        let has_other_run = self.discovered.range(whole_topic).next().is_some();
+        !is_of_consumer(committed) && (has_other_run || was_found)
     }
 
     /// Finds the groups whose offsets can be set, and holds back those that need the user's consent. Offsets that other
