@@ -187,7 +187,8 @@ impl Chain {
 
 #[test]
 fn weekly_files_and_standby_report_each_break_and_continue() {
-    for seed in seeds(0..1) {
+    // This seed has missed nights, and unclean elections both within a week and between two files.
+    for seed in seeds(10..11) {
         println!("seed {seed}");
         Chain::start(seed).play(night_count(NIGHTS));
     }
