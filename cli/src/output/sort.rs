@@ -58,6 +58,7 @@ pub(super) fn compare_texts(a: &str, b: &str, is_descending: bool) -> Ordering {
 #[expect(clippy::cast_precision_loss, reason = "a table shows only three digits of a size")]
 fn amount(text: &str) -> Option<f64> {
     let text = text.strip_prefix("at least ").unwrap_or(text);
+    let text = text.strip_suffix(" ago").unwrap_or(text);
     let end = text.find(|c: char| !c.is_ascii_digit() && c != '.' && c != '-').unwrap_or(text.len());
     let number = text[..end].parse().ok()?;
     let with_unit = match text.chars().last()? {
@@ -77,6 +78,7 @@ mod tests {
         for ascending in [
             &["0", "9", "at least 900", "1000"][..],
             &["900 B", "1.20 KiB", "99.0 KiB", "2.00 GiB"],
+            &["900ms ago", "30s ago", "2m ago"],
             &["900ms", "30s", "1m05s", "2h00m", "1d02h"],
         ] {
             for pair in ascending.windows(2) {

@@ -171,9 +171,9 @@ fn info_and_nodes_show_the_cluster() {
     Max voter lag   2
 
     NODE  ROLE    END  LAG  LAST FETCH  CAUGHT UP
-       1  leader   99    0    0 ms ago  10 ms ago
-       2  voter    98    1   10 ms ago  30 ms ago
-       3  voter    97    2   20 ms ago  50 ms ago
+       1  leader   99    0     0ms ago   10ms ago
+       2  voter    98    1    10ms ago   30ms ago
+       3  voter    97    2    20ms ago   50ms ago
     ");
     insta::assert_snapshot!(kr_on(&cluster, &["quorum", "status", "-o", "json"]).page(), @r#"
     [exit 0]

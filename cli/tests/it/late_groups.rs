@@ -92,6 +92,17 @@ fn advice_without_a_context_adds_one_and_then_edits_it() {
 }
 
 #[test]
+fn limit_is_shown_in_hours_and_published_in_seconds() {
+    let operator = Operator::new(&["billing"]);
+    operator.run("context add prod -b ADDRESS --max-lag billing=26h");
+
+    let page = operator.run("context show prod").stdout;
+    assert!(page.contains("billing=26h"), "{page}");
+    let json = operator.run("context show prod -o json").stdout;
+    assert!(json.contains(r#""billing": "93600s""#), "{json}");
+}
+
+#[test]
 fn programs_get_a_late_group_also_under_the_id_of_its_explanation() {
     let operator = Operator::new(&["billing"]);
     operator.run("context add prod -b ADDRESS --max-lag billing=5m");

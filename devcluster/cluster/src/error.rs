@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use rustix::io::Errno;
 
+use kr_text::duration::show_duration;
+
 use crate::os::open_files::TooFew;
 use crate::os::ports::PortError;
 use crate::plan::error::PlanError;
@@ -97,7 +99,7 @@ pub enum UpError {
         reason: String,
     },
     /// The cluster did not become ready in time.
-    #[error("cluster \"{name}\" is not ready after {} s: {reason}", waited.as_secs_f32())]
+    #[error("cluster \"{name}\" is not ready after {}: {reason}", show_duration(*waited))]
     NotReady {
         /// Name of the cluster.
         name: String,

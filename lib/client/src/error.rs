@@ -127,7 +127,7 @@ pub enum Error {
         api: &'static str,
     },
     /// The response arrives too slowly, so the connection was closed.
-    #[error("{address} responds too slowly: {bytes} bytes in {} s", after.as_secs())]
+    #[error("{address} responds too slowly: {bytes} bytes in {}", show_duration(*after))]
     TooSlow {
         /// Address of the broker.
         address: Address,

@@ -1,9 +1,11 @@
 //! A replication throttle that is too low for a reassignment, in the words that all commands use.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_text::count::counted;
+use kr_text::duration::show_seconds;
 use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
@@ -43,10 +45,10 @@ impl ThrottleShortfall {
     /// Describes the measurement.
     pub fn evidence(&self) -> String {
         format!(
-            "broker {} is throttled to {}/s, but replicating the writes of the last {} s needs {}/s",
+            "broker {} is throttled to {}/s, but replicating the writes of the last {} needs {}/s",
             self.broker,
             human_bytes(self.rate),
-            self.seconds,
+            show_seconds(Duration::from_secs(self.seconds)),
             human_bytes(self.needed_rate)
         )
     }

@@ -1,4 +1,4 @@
-//! Parses durations such as `30s`, `1h30m`, `7d`, `PT1H` or a number of seconds, and formats measured durations.
+//! Parses durations such as `30s`, `1h30m`, `7d`, `PT1H` or a number of seconds, and formats them.
 
 use std::time::Duration;
 
@@ -49,15 +49,55 @@ pub fn parse_with_unit(text: &str) -> Result<Duration, String> {
     }
 }
 
-/// Formats a measured duration for a message, to the millisecond below a second and to the tenth of a second above:
-/// `850ms`, `1.5s`, `300s`.
+/// Formats a duration for people, in at most two units: `850ms`, `1.5s`, `5m`, `4m10s`, `26h`, `12d03h`.
 pub fn show_duration(duration: Duration) -> String {
-    let unit = Duration::from_millis(if duration < Duration::from_secs(1) { 1 } else { 100 });
-    let units = (duration + unit / 2).as_nanos() / unit.as_nanos();
-    match u32::try_from(units).unwrap_or(u32::MAX) {
-        0 => "0ms".to_owned(),
-        units => format!("{:?}", unit * units),
+    const MINUTE: u64 = 60;
+    const HOUR: u64 = 60 * MINUTE;
+    const DAY: u64 = 24 * HOUR;
+    const TWO_DAYS: u64 = 2 * DAY;
+
+    if !duration.is_zero() && duration < Duration::from_millis(1) {
+        return "<1ms".to_owned();
     }
+
+    let seconds = rounded(duration).as_secs();
+    match seconds {
+        ..MINUTE => duration_value(duration),
+        MINUTE..HOUR => two_units(seconds / MINUTE, 'm', seconds % MINUTE, 's'),
+        HOUR..TWO_DAYS => two_units(seconds / HOUR, 'h', seconds % HOUR / MINUTE, 'm'),
+        TWO_DAYS.. => two_units(seconds / DAY, 'd', seconds % DAY / HOUR, 'h'),
+    }
+}
+
+/// Like [`show_duration`], for a duration that is known only to the second: `0s`, `12s`, `4m10s`.
+pub fn show_seconds(duration: Duration) -> String {
+    match duration.as_secs() {
+        0 => "0s".to_owned(),
+        seconds => show_duration(Duration::from_secs(seconds)),
+    }
+}
+
+/// Writes a duration for a file, a JSON field or an option, where programs read it: `850ms`, `1.5s`, `93600s`.
+pub fn duration_value(duration: Duration) -> String {
+    let duration = rounded(duration);
+    if duration.is_zero() { "0ms".to_owned() } else { format!("{duration:?}") }
+}
+
+/// Converts the difference of two timestamps. A negative one counts as zero, because clocks differ.
+pub fn millis(ms: i64) -> Duration {
+    Duration::from_millis(u64::try_from(ms).unwrap_or(0))
+}
+
+/// Rounds to the millisecond below a second, and to the tenth of a second above.
+fn rounded(duration: Duration) -> Duration {
+    let unit_ms: u32 = if duration < Duration::from_secs(1) { 1 } else { 100 };
+    let raised = duration.saturating_add(Duration::from_millis(unit_ms.into()) / 2);
+    let fraction_ms = raised.subsec_millis() / unit_ms * unit_ms;
+    Duration::from_secs(raised.as_secs()) + Duration::from_millis(fraction_ms.into())
+}
+
+fn two_units(whole: u64, unit: char, rest: u64, rest_unit: char) -> String {
+    if rest == 0 { format!("{whole}{unit}") } else { format!("{whole}{unit}{rest:02}{rest_unit}") }
 }
 
 /// Reads a span that may be negative. A day is always 24 hours, and a week 7 days.
@@ -108,10 +148,32 @@ mod tests {
             (399_999_871, "400ms"),
             (1_999_999_417, "2s"),
             (2_512_345_678, "2.5s"),
-            (90_000_000_001, "90s"),
+            (200_000, "<1ms"),
+            (59_990_000_000, "1m"),
+            (90_000_000_001, "1m30s"),
         ] {
             assert_eq!(show_duration(Duration::from_nanos(nanoseconds)), text);
         }
+    }
+
+    #[test]
+    fn durations_are_shown_as_they_are_typed() {
+        for text in ["850ms", "1.5s", "42s", "5m", "3m12s", "5h07m", "26h", "2d", "12d03h", "9000d"] {
+            assert_eq!(show_duration(parse_duration(text).unwrap()), text);
+        }
+        assert_eq!(show_duration(Duration::MAX), "213503982334601d07h");
+    }
+
+    #[test]
+    fn whole_seconds_are_rounded_down() {
+        let shown = [-5, 999, 12_999, 250_999].map(|ms| show_seconds(millis(ms)));
+        assert_eq!(shown, ["0s", "0s", "12s", "4m10s"]);
+    }
+
+    #[test]
+    fn values_for_programs_keep_every_second() {
+        let written = [0, 850, 1_500, 93_601_000].map(|ms| duration_value(millis(ms)));
+        assert_eq!(written, ["0ms", "850ms", "1.5s", "93601s"]);
     }
 
     #[test]

@@ -4,6 +4,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
+use crate::duration::show_seconds;
 use crate::time::{self, TimeError};
 use crate::zone;
 
@@ -27,17 +28,14 @@ pub fn show_rfc3339(text: &str) -> String {
     text.parse::<Timestamp>().map_or_else(|_| text.to_owned(), |at| show_time(at.as_millisecond()))
 }
 
-/// Formats the age of a time in one unit: `3m ago`. Times in the future are shown as `just now`, because clocks differ.
+/// Formats the age of a time: `3m ago`. Times in the future are shown as `just now`, because clocks differ.
 pub fn show_age(ms: i64, now: Timestamp) -> String {
     let Ok(at) = Timestamp::from_millisecond(ms) else { return show_time(ms) };
-    let seconds = now.duration_since(at).max(SignedDuration::ZERO).as_secs();
-    match seconds {
-        0..2 => "just now".to_owned(),
-        2..120 => format!("{seconds}s ago"),
-        120..7_200 => format!("{}m ago", seconds / 60),
-        7_200..172_800 => format!("{}h ago", seconds / 3_600),
-        _ => format!("{}d ago", seconds / 86_400),
+    let age = now.duration_since(at);
+    if age < SignedDuration::from_secs(2) {
+        return "just now".to_owned();
     }
+    format!("{} ago", show_seconds(age.unsigned_abs()))
 }
 
 #[cfg(test)]
@@ -56,12 +54,12 @@ mod tests {
     }
 
     #[test]
-    fn shown_age_has_one_unit_and_can_be_parsed() {
+    fn shown_age_can_be_parsed() {
         let now = Timestamp::from_second(1_000_000).unwrap();
         for (ms, text) in [
             (1_000_000_000, "just now"),
             (2_000_000_000, "just now"),
-            (999_940_000, "60s ago"),
+            (999_935_000, "1m05s ago"),
             (999_040_000, "16m ago"),
             (992_800_000, "2h ago"),
             (49_600_000, "11d ago"),

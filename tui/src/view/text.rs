@@ -45,7 +45,7 @@ pub fn labelled(theme: Theme, facts: Vec<(&str, Span<'static>)>, width: u16) -> 
     lines.flat_map(|line| wrap(line, width, indent)).collect()
 }
 
-/// Returns a warning such as ` 3m 44s old` for an outdated value, and an empty span for a current one.
+/// Returns a warning such as ` 3m44s old` for an outdated value, and an empty span for a current one.
 pub fn age(theme: Theme, now: Time, as_of: Time) -> Span<'static> {
     age_after(theme, now, as_of, STALE_AFTER)
 }
@@ -253,6 +253,6 @@ mod tests {
     #[test]
     fn only_an_outdated_value_has_an_age() {
         assert_eq!(age(THEME, Time(9_999), Time(0)).content, "");
-        assert_eq!(age(THEME, Time(224_000), Time(0)).content, " 3m 44s old");
+        assert_eq!(age(THEME, Time(224_000), Time(0)).content, " 3m44s old");
     }
 }

@@ -104,7 +104,7 @@ fn quorum_lists_its_epochs_with_their_durations() {
         Event { when: EventTime::At(NOW), source: Source::MetadataLog, offset: None, batch: 99, change };
     robot.send(Msg::Cluster(ClusterUpdate::Events(vec![event])));
     robot.send(Msg::Tick(Time(NOW.0 + 2_000)));
-    robot.press("2").expect("Active controller 3->1, epoch 42->43").expect("43 1 12:04:31 2.0s so far");
+    robot.press("2").expect("Active controller 3->1, epoch 42->43").expect("43 1 12:04:31 2s so far");
 
     robot.send(Msg::Tick(Time(NOW.0 + 15_000)));
 

@@ -297,7 +297,7 @@ fn old_lag_has_its_age_on_every_page_and_in_the_past() {
     watch.freeze();
     watch.list(254, "Stable");
     for page in ["1", "6"] {
-        watch.robot.press(page).expect("300 (3m 44s old)");
+        watch.robot.press(page).expect("300 (3m44s old)");
         assert!(!watch.robot.text().contains("stuck"));
     }
     let why = UnknownReason::Unreachable("its coordinator does not answer".into());
@@ -306,14 +306,14 @@ fn old_lag_has_its_age_on_every_page_and_in_the_past() {
     watch
         .robot
         .press("enter")
-        .expect("3m 44s old")
-        .expect("state of 3m 44s ago: its coordinator does not answer");
+        .expect("3m44s old")
+        .expect("state of 3m44s ago: its coordinator does not answer");
     watch.poll(300, "Stable", vec![member("healthy-pod", &[0, 1])], &[300, 300]);
     assert!(!watch.robot.press("6").text().contains(" old"));
     let past = watch.robot.buffer.state_at(PlaybackPosition::at(time(260))).unwrap();
     watch.robot.press("space");
     watch.robot.model.frozen = Some(past.cluster_state);
-    watch.robot.expect("300 (3m 50s old)");
+    watch.robot.expect("300 (3m50s old)");
 }
 
 #[test]

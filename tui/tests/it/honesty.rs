@@ -31,10 +31,7 @@ fn every_page_shows_the_age_of_its_data_also_when_paused() {
         for keys in ["1", "2", "3", "4", "5", "6", "2 enter", "3 enter", "5 enter", "6 enter"] {
             let text = outdated().press(pause).press(keys).text();
             let below_header = text.split_once('\n').unwrap().1;
-            assert!(
-                below_header.contains("5m 00s old") || below_header.contains("5m 01s old"),
-                "{keys}:\n{text}"
-            );
+            assert!(below_header.contains("5m old") || below_header.contains("5m01s old"), "{keys}:\n{text}");
         }
     }
 }
@@ -86,7 +83,7 @@ fn values_with_polls_of_their_own_have_their_own_age() {
 
 #[test]
 fn explanation_says_when_its_connection_attempt_was_made() {
-    outdated().press(":").write("partition orders-0").press("enter").expect("is down (checked 5m 00s ago)");
+    outdated().press(":").write("partition orders-0").press("enter").expect("is down (checked 5m ago)");
 }
 
 /// Sets the state of the partition `legacy-0`, whose only replica is on broker 2.

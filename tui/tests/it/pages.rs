@@ -158,7 +158,7 @@ fn line_with(robot: &Robot, text: &str) -> String {
 fn topic_list_shows_counts_and_rates_until_they_are_outdated() {
     let mut robot = robot(80, 24);
     robot.press("4");
-    assert!(line_with(&robot, "orders").ends_with("9,412,871 1,200 600.0 KB"), "{}", robot.text());
+    assert!(line_with(&robot, "orders").ends_with("9,412,871 1,200 585 KiB"), "{}", robot.text());
     robot.send(Msg::Tick(Time(NOW.0 + 12_000)));
     robot.expect("1,200 (12s old)").send(Msg::Tick(Time(NOW.0 + 16_000)));
     assert!(line_with(&robot, "orders").ends_with("- - -"), "{}", robot.text());
@@ -190,7 +190,7 @@ fn topic_page_shows_rates_groups_and_configs() {
         robot
             .press("4 down d")
             .expect("Records/s 1,200")
-            .expect("Bytes/s 600.0 KB")
+            .expect("Bytes/s 585 KiB")
             .expect("records 9,412,871");
         assert!(line_with(&robot, "billing").starts_with("billing Stable 1 3,000"), "{}", robot.text());
         robot.expect("3600000 (1h)").expect("cleanup.policy").press("enter").expect("Partitions: 12");
@@ -295,7 +295,7 @@ fn hanging_and_long_transactions_come_first_and_can_be_filtered() {
     let text = robot.press("9").text();
     let order = ["HANGING", "billing-7", "audit-1"].map(|row| text.find(row).expect("the row is shown"));
     assert!(order.is_sorted(), "{text}");
-    assert!(line_with(&robot, "billing-7").starts_with("billing-7 Ongoing 4m 10s"), "{text}");
+    assert!(line_with(&robot, "billing-7").starts_with("billing-7 Ongoing 4m10s"), "{text}");
     robot.press("/").write("open>1m").press("enter").expect("1 of 3").press("enter").expect("orders-4");
     robot.press("! enter");
     assert_eq!(finish(&mut robot, 0, ""), "kr txn terminate --dry-run billing-7");

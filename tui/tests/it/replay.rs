@@ -80,8 +80,8 @@ fn missing_moment_is_rejected_with_the_recorded_period() {
 #[test]
 fn going_back_by_events_shows_the_moment_of_each() {
     let mut robot = watched();
-    robot.press("{").expect("PAUSED at 12:11:31.000 (-3m 00s)");
-    robot.press("{").expect("PAUSED at 12:07:31.000 (-7m 00s), 17 newer events");
+    robot.press("{").expect("PAUSED at 12:11:31.000 (-3m)");
+    robot.press("{").expect("PAUSED at 12:07:31.000 (-7m), 17 newer events");
     robot.press("}").expect("PAUSED at 12:11:31");
     robot.press("}").expect("no event or bookmark after this moment");
     robot.press("end");

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::Args;
 use kr_health::Data;
-use kr_text::duration::{parse_with_unit, show_duration};
+use kr_text::duration::{duration_value, parse_with_unit};
 use toml_edit::{Array, InlineTable, Item, TableLike, value};
 
 /// Expectations of a context. They add to those that it has.
@@ -45,7 +45,7 @@ impl ExpectationArgs {
         for (pattern, allowed) in &self.max_lag {
             let limits = table.entry("max_lag").or_insert_with(|| Item::Value(InlineTable::new().into()));
             if let Some(limits) = limits.as_table_like_mut() {
-                limits.insert(pattern, value(show_duration(*allowed)));
+                limits.insert(pattern, value(duration_value(*allowed)));
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_maps::CollectMap;
-use kr_text::duration::show_duration;
+use kr_text::duration::{duration_value, parse_duration, show_duration};
 
 use crate::commands::prelude::*;
 use crate::config::{ContextEntry, secrets};
@@ -70,10 +70,16 @@ impl ContextDescription {
                 .expectations
                 .max_lag
                 .iter()
-                .map(|(pattern, allowed)| (pattern.clone(), show_duration(*allowed)))
+                .map(|(pattern, allowed)| (pattern.clone(), duration_value(*allowed)))
                 .collect_map(),
         }
     }
+}
+
+/// Formats a lag limit as it is typed: `batch-*=26h`.
+fn show_limit(pattern: &str, allowed: &str) -> String {
+    let allowed = parse_duration(allowed).map_or_else(|_| allowed.to_owned(), show_duration);
+    format!("{pattern}={allowed}")
 }
 
 impl Item for ContextDescription {
@@ -96,7 +102,7 @@ impl Item for ContextDescription {
                 ("File", item.file.clone()),
             ];
             let limits: Vec<String> =
-                item.max_lag.iter().map(|(pattern, allowed)| format!("{pattern}={allowed}")).collect();
+                item.max_lag.iter().map(|(pattern, allowed)| show_limit(pattern, allowed)).collect();
             for (label, values) in [
                 ("Ignored groups", &item.ignore_groups),
                 ("Ignored topics", &item.ignore_topics),

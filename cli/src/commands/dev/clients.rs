@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_devcluster::{ClientReport, FindingKind};
-use kr_text::duration::parse_duration;
+use kr_text::duration::{millis, parse_duration, show_seconds};
 use kr_text::size::human_bytes;
 use kr_text::wildcard;
 
@@ -156,9 +156,5 @@ impl Item for ClientReport {
 published!(ClientReport, "dev clients");
 
 fn age(time_ms: i64) -> String {
-    match (Timestamp::now().as_millisecond() - time_ms).max(0) / 1000 {
-        seconds @ ..120 => format!("{seconds}s"),
-        seconds @ ..7200 => format!("{}m", seconds / 60),
-        seconds => format!("{}h", seconds / 3600),
-    }
+    show_seconds(millis(Timestamp::now().as_millisecond() - time_ms))
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use kr_devcluster::{Cluster, ClusterStatus, End};
+use kr_text::duration::show_seconds;
 
 use crate::context::Context;
 use crate::context::dev_clusters::up_error;
@@ -115,8 +116,8 @@ impl StatusLine {
         match self {
             Self::Hidden => {}
             Self::InPlace(bar) => {
-                let seconds = status.uptime_ms.unwrap_or(0) / 1000;
-                bar.set_message(format!("{} | up for {seconds} s", summary.text()));
+                let uptime = show_seconds(Duration::from_millis(status.uptime_ms.unwrap_or(0)));
+                bar.set_message(format!("{} | up for {uptime}", summary.text()));
             }
             Self::Plain(last) => {
                 if last.as_ref().is_some_and(|last| last.differs(&summary)) {

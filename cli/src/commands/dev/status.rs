@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_devcluster::{ActiveFault, ClusterStatus, NodeView};
-use kr_text::duration::show_duration;
+use kr_text::duration::{show_duration, show_seconds};
 
 use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::commands::prelude::*;
@@ -39,7 +39,8 @@ impl Item for ClusterStatus {
         for status in items {
             let reason = status.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
             let controller = status.controller.map_or_else(|| "-".to_owned(), |id| id.to_string());
-            let uptime = status.uptime_ms.map_or_else(|| "-".to_owned(), |ms| format!("{} s", ms / 1000));
+            let uptime =
+                status.uptime_ms.map_or_else(|| "-".to_owned(), |ms| show_seconds(Duration::from_millis(ms)));
             let mut fields = vec![
                 ("cluster", format!("{} ({})", status.name, status.cluster_id)),
                 ("state", format!("{}{reason}", status.state)),

@@ -11,6 +11,7 @@ use kr_client::admin::{
 };
 use kr_maps::CollectMap;
 use kr_ops::group::record_times::record_times;
+use kr_text::duration::{millis, show_duration};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -19,7 +20,7 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
-use crate::output::rows::lag::{self, LagFields, lag_cell};
+use crate::output::rows::lag::{LagFields, lag_cell};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -132,7 +133,7 @@ impl Item for GroupLag {
 published!(GroupLag, "group lag", "offset list");
 
 fn span_cell(ms: Option<i64>) -> Cell {
-    Cell::maybe(ms.map(lag::span))
+    Cell::maybe(ms.map(millis).map(show_duration))
 }
 
 /// Label of the total over all topics of a group.

@@ -19,6 +19,7 @@ use kr_monitor::snapshot::{
     Broker, Observation, ObservedValue, Search, Source, TopicConfig, TopicList, UnknownReason,
 };
 use kr_monitor::state::ClusterState;
+use kr_text::duration::show_duration;
 use kr_wire::ids::NodeId;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -271,7 +272,7 @@ impl PollProgress {
         cluster.tick(system_time());
         if !has_metadata(&cluster) {
             let why =
-                last_failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
+                last_failure.unwrap_or_else(|| format!("no answer within {}", show_duration(time_limit)));
             return Err(CliError::new(
                 Kind::Unreachable,
                 format!("cannot read the state of the cluster: {why}"),

@@ -1,6 +1,7 @@
 //! `kr quorum replication`: lists voters and observers of the metadata log. Times are measured by the leader's clock.
 
 use kr_client::admin::{QuorumReplica, QuorumStatus};
+use kr_text::duration::{millis, show_duration};
 
 use crate::commands::prelude::*;
 
@@ -40,7 +41,7 @@ published!(QuorumReplicaRow, "quorum replication");
 
 /// Returns a cell with the time since an event.
 pub(super) fn age_cell(ms: Option<i64>) -> Cell {
-    Cell::maybe(ms.map(|ms| format!("{ms} ms ago")))
+    Cell::maybe(ms.map(|ms| format!("{} ago", show_duration(millis(ms)))))
 }
 
 /// Runs `kr quorum replication`.

@@ -1,14 +1,16 @@
 //! Output of `kr reassign plan`: the brokers before and after, the data to copy with its time, and the moves.
 
+use std::time::Duration;
+
 use kr_ops::reassign::broker_totals::{BrokerEffect, broker_effects};
 use kr_ops::reassign::cost::CostSummary;
 use kr_ops::reassign::plan::{Move, PlanCluster, cost};
+use kr_text::duration::show_duration;
 use kr_text::size::human_bytes;
 
 use super::broker_table::broker_table;
 use super::move_row::{MoveRow, write_moves};
 use crate::commands::prelude::*;
-use crate::output::rows::lag::span;
 
 /// Maximum number of moves that are listed without `-o wide`.
 const LISTED_MOVES_MAX: usize = 10;
@@ -71,7 +73,7 @@ impl PlanView {
         let rate = self.throttle.unwrap_or(EXAMPLE_THROTTLE);
         let time = match self.cost.seconds_at(rate)? {
             0 => "less than a second".to_owned(),
-            seconds => format!("at least {}", span(i64::try_from(seconds).ok()?.saturating_mul(1000))),
+            seconds => format!("at least {}", show_duration(Duration::from_secs(seconds))),
         };
         Some(format!("copying takes {time} with a throttle of {}/s", human_bytes(rate)))
     }

@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use kr_client::admin::{Listing, TransactionDescription};
+use kr_text::duration::{millis, show_duration};
 
 use crate::commands::prelude::*;
 
@@ -55,8 +56,8 @@ impl Item for TransactionDescriptionRow {
         ("PRODUCER ID|PRODUCER", |row| Cell::number(row.producer_id)),
         ("EPOCH", |row| Cell::number(row.producer_epoch)),
         ("COORDINATOR", |row| Cell::maybe(row.coordinator)),
-        ("TIMEOUT", |row| Cell::number(format!("{} ms", row.timeout_ms))),
-        ("RUNNING", |row| Cell::maybe(row.duration_ms.map(|ms| format!("{ms} ms")))),
+        ("TIMEOUT", |row| Cell::number(show_duration(millis(row.timeout_ms.into())))),
+        ("RUNNING", |row| Cell::maybe(row.duration_ms.map(millis).map(show_duration))),
         ("PARTITIONS", |row| Cell::list(&row.partitions)),
     ];
 }

@@ -75,18 +75,6 @@ pub fn lag_cell(lag: Option<i64>) -> Cell {
     Cell::maybe(lag).styled_if(lag > Some(0), TextStyle::Warning)
 }
 
-/// Formats a duration: `850ms`, `42s`, `3m12s`, `5h07m`, `12d03h`.
-pub fn span(ms: i64) -> String {
-    let seconds = ms / 1000;
-    match seconds {
-        0 => format!("{ms}ms"),
-        1..60 => format!("{seconds}s"),
-        60..3600 => format!("{}m{:02}s", seconds / 60, seconds % 60),
-        3600..86_400 => format!("{}h{:02}m", seconds / 3600, seconds % 3600 / 60),
-        _ => format!("{}d{:02}h", seconds / 86_400, seconds % 86_400 / 3600),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use kr_client::admin::{CommittedOffset, LogRange, Positions};
@@ -123,12 +111,5 @@ mod tests {
         assert_eq!(fields(&[Some(5), None]).text(), "at least 5 (unknown in t-1)");
         let many = fields(&[None; 7]).text();
         assert!(many.ends_with("t-4 and 2 more)"), "{many}");
-    }
-
-    #[test]
-    fn durations_have_at_most_two_units() {
-        let shown: Vec<String> =
-            [850, 42_000, 192_000, 18_420_000, 1_047_600_000].into_iter().map(span).collect();
-        assert_eq!(shown, ["850ms", "42s", "3m12s", "5h07m", "12d03h"]);
     }
 }

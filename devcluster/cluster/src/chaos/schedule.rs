@@ -19,7 +19,7 @@ use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use kr_node::{Api, ErrorName, FaultAction, FaultRule, Selector, Source};
-use kr_text::duration::show_duration;
+use kr_text::duration::duration_value;
 use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use rand_chacha::ChaCha8Rng;
@@ -130,7 +130,7 @@ impl fmt::Display for Step {
         write!(f, "{:5.1}s  {:9}  ", self.at.as_secs_f64(), self.kind.name())?;
         match &self.action {
             StepAction::Rule(rule) => write!(f, "fault add {rule}"),
-            StepAction::Fault(fault, duration) => write!(f, "{fault} --for {}", show_duration(*duration)),
+            StepAction::Fault(fault, duration) => write!(f, "{fault} --for {}", duration_value(*duration)),
             StepAction::AwaitWrite => f.write_str("(the time stands still until a failed write is retried)"),
             StepAction::Rebalance => f.write_str("rebalance --all"),
             StepAction::Evict => f.write_str("rebalance --all --evict"),

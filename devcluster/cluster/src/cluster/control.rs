@@ -11,6 +11,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use kr_node::{FaultRule, GroupAction, RuleError, RuleStatus};
+use kr_text::duration::show_duration;
 use kr_traffic::ClientList;
 use rustix::process::{Pid, Signal, kill_process};
 use schemars::JsonSchema;
@@ -170,7 +171,7 @@ pub enum RemoteError {
     #[error("cannot reach the cluster's process: {0}")]
     Unreachable(#[from] io::Error),
     /// The process did not answer in time.
-    #[error("the cluster's process did not answer within {} s", .0.as_secs_f32())]
+    #[error("the cluster's process did not answer within {}", show_duration(*.0))]
     TimedOut(Duration),
     /// The reply does not match the request.
     #[error("the cluster's process sent an invalid response: {0}")]

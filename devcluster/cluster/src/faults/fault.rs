@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use kr_text::duration::show_duration;
+use kr_text::duration::duration_value;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -142,7 +142,7 @@ impl fmt::Display for Fault {
             Self::Slow { targets, peers, delay_ms } => {
                 write!(f, " {}", joined(targets, " "))?;
                 peers.iter().try_for_each(|peer| write!(f, " --to {peer}"))?;
-                write!(f, " --delay {}", show_duration(Duration::from_millis(*delay_ms)))
+                write!(f, " --delay {}", duration_value(Duration::from_millis(*delay_ms)))
             }
             Self::Disk { targets, log_dir, .. } => {
                 write!(f, " {}", joined(targets, " "))?;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use kr_text::duration::show_duration;
+use kr_text::duration::duration_value;
 
 use super::fault::DiskFault;
 use crate::faults::links::Links;
@@ -50,7 +50,7 @@ impl Effect {
             Self::Paused(_) => (Action::Pause.as_str(), None),
             Self::Cut(links) => ("partition", Some(format!("links {links}"))),
             Self::Slow { links, delay, .. } => {
-                ("slow", Some(format!("{} on links {links}", show_duration(*delay))))
+                ("slow", Some(format!("{} on links {links}", duration_value(*delay))))
             }
             Self::Disk { defect, log_dir, .. } => {
                 (defect.verb(), log_dir.map(|number| format!("log directory {number}")))

@@ -7,12 +7,13 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
+use kr_text::duration::show_duration;
 use kr_wire::messages::OffsetCommitRequest;
 use kr_wire::time::{Mono, Now};
 
 use super::report::{ClientFinding, FindingKind};
 use super::shortened;
-use super::windows::{Peak, seconds};
+use super::windows::Peak;
 
 /// Number of such commits in a row that make a finding.
 const COMMITS_IN_A_ROW: usize = 10;
@@ -100,7 +101,7 @@ impl Commits {
             evidence: format!(
                 "{} commits in a row within {} each advanced group \"{group}\" by at most one record",
                 peak.count,
-                seconds(peak.span)
+                show_duration(peak.span)
             ),
             advice: "each commit is a replicated write, which limits the throughput; \
                      commit after a batch of records or on a timer"

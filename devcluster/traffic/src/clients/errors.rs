@@ -6,13 +6,14 @@
 use std::time::Duration;
 
 use kr_node::ServedRequest;
+use kr_text::duration::show_duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
 use super::error_kinds::ErrorKind;
 use super::report::{ClientFinding, FindingKind};
 use super::shortened;
-use super::windows::{Peak, seconds};
+use super::windows::Peak;
 use crate::trace::{api_name, failed_resource};
 
 /// Requests with an error that is not retriable which make a finding.
@@ -161,7 +162,7 @@ impl ErrorRun {
     fn finding(&self) -> Option<ClientFinding> {
         let (peak, injected) = self.reported?;
         let count = peak.count;
-        let span = seconds(peak.span);
+        let span = show_duration(peak.span);
 
         let requests =
             api_name(self.api_key).map_or_else(|| "connections".to_owned(), |api| format!("{api} requests"));

@@ -8,10 +8,11 @@ use std::collections::VecDeque;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
+use kr_text::duration::show_duration;
 use kr_wire::time::Now;
 
 use super::report::{ClientFinding, FindingKind};
-use super::windows::{Burst, Threshold, seconds};
+use super::windows::{Burst, Threshold};
 
 /// Repetitions that make a finding.
 const REPETITIONS: Threshold = Threshold { count: 30, within: Duration::from_secs(10) };
@@ -63,7 +64,7 @@ impl MetadataRepetitions {
             evidence: format!(
                 "repeated its Metadata requests {} times in {}",
                 peak.count,
-                seconds(peak.span)
+                show_duration(peak.span)
             ),
             advice: "many such clients overload the brokers; keep the results of topic lookups, \
                      and leave metadata.max.age.ms and retry.backoff.ms at their defaults"

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use kr_node::ServedRequest;
 use kr_text::count::counted;
+use kr_text::duration::show_duration;
 use kr_wire::batch::BatchHeader;
 use kr_wire::ids::ProducerId;
 use kr_wire::produce::ProduceRequest;
@@ -16,7 +17,7 @@ use kr_wire::time::{Mono, Now};
 use kr_wire::topic_ref::TopicRef;
 
 use super::report::{ClientFinding, FindingKind};
-use super::windows::{Burst, Threshold, seconds};
+use super::windows::{Burst, Threshold};
 
 /// Producers with a single record for the same topic that make a finding. Tests and shell commands create a few of them.
 pub(super) const SINGLE_USE_PRODUCERS: Threshold = Threshold { count: 10, within: Duration::from_secs(60) };
@@ -180,7 +181,7 @@ impl Producing {
             evidence: format!(
                 "{} producers in {} each connected, sent one record and disconnected",
                 peak.count,
-                seconds(peak.span)
+                show_duration(peak.span)
             ),
             advice:
                 "each record pays for a new connection, and records are neither batched nor kept in order; \

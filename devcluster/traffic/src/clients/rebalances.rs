@@ -13,13 +13,14 @@ use std::time::Duration;
 
 use kr_client::consumer_protocol::decode_subscription;
 use kr_node::ServedRequest;
+use kr_text::duration::show_duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::JoinGroupRequest;
 use kr_wire::time::{Mono, Now};
 
 use super::report::{ClientFinding, FindingKind};
-use super::windows::{Burst, Peak, Threshold, seconds};
+use super::windows::{Burst, Peak, Threshold};
 use super::{ClientNumber, ConnKey, shortened};
 
 /// Returns of a connected member that make a finding. The time covers the default of `max.poll.interval.ms`.
@@ -305,7 +306,7 @@ impl Pattern {
 
         let reason = reason.map(|reason| format!("; the client's reason: {reason}")).unwrap_or_default();
         let count = peak.count;
-        let span = seconds(peak.span);
+        let span = show_duration(peak.span);
         ClientFinding {
             id: FindingKind::RebalanceLoop,
             evidence: format!("group \"{group}\" rebalanced {count} times in {span} {cause}{reason}"),

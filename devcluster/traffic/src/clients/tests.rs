@@ -283,10 +283,7 @@ fn members_that_replace_each_other_are_one_finding_unless_they_pause() {
 #[test]
 fn rebalances_without_a_change_of_members_are_a_loop() {
     let bench = repeated(8, 1000, |bench, index| bench.join(1, index as i32 + 1));
-    assert_eq!(
-        bench.evidence(),
-        "group \"g\" rebalanced 6 times in 5.0 s although its members stayed the same"
-    );
+    assert_eq!(bench.evidence(), "group \"g\" rebalanced 6 times in 5s although its members stayed the same");
 }
 
 #[test]
@@ -333,7 +330,7 @@ fn retriable_error_for_one_topic_is_found_among_others() {
     });
     assert_eq!(
         bench.evidence(),
-        "10 Metadata requests in 9.0 s failed with UNKNOWN_TOPIC_OR_PARTITION for \"typo\""
+        "10 Metadata requests in 9s failed with UNKNOWN_TOPIC_OR_PARTITION for \"typo\""
     );
 }
 
@@ -404,13 +401,13 @@ fn repeated_errors_name_fault_rules_and_the_causes_of_refused_logins() {
     });
     assert_eq!(
         injected.evidence(),
-        "5 EndTxn requests in 4.0 s failed with INVALID_TXN_STATE (5 because of fault rules)"
+        "5 EndTxn requests in 4s failed with INVALID_TXN_STATE (5 because of fault rules)"
     );
     let refused = repeated(5, 1000, |bench, index| {
         bench.add(index, ServedRequest { reason: Some("no login".into()), ..served(metadata("a"), None) });
         bench.close(index);
     });
-    assert_eq!(refused.evidence(), "5 Metadata requests in 4.0 s were refused: no login");
+    assert_eq!(refused.evidence(), "5 Metadata requests in 4s were refused: no login");
 }
 
 #[test]

@@ -117,8 +117,3 @@ impl Rates {
         (sum, (end - first.max(Mono(oldest * MICROS_PER_SECOND))).as_secs_f64().max(1.0))
     }
 }
-
-/// Formats the duration of a burst, such as `0.4 s`.
-pub(super) fn seconds(span: Duration) -> String {
-    format!("{:.1} s", span.as_secs_f64().max(0.1))
-}

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
 use kr_text::count::counted;
+use kr_text::duration::{millis, show_seconds};
 
 use super::finding::{FindingId, GroupFinding, names, note};
 use super::{
@@ -170,7 +171,8 @@ pub(crate) fn commits_rarely(case: &GroupEvidence) -> Option<GroupFinding> {
     let oldest = Since::earliest(seen.times.partitions.values().filter_map(|times| times.unread))?;
     let is_waiting = seen.at_ms - oldest.at_ms < interval_ms;
 
-    let evidence = is_waiting.then(|| format!("its commits can be {} s apart", interval_ms / 1000));
+    let evidence =
+        is_waiting.then(|| format!("its commits can be {} apart", show_seconds(millis(interval_ms))));
     note(
         FindingId::CommitsRarely,
         "the group commits rarely",

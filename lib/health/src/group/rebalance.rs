@@ -6,6 +6,7 @@ use super::finding::{FindingId, GroupFinding, problem, truncate_evidence};
 use super::{GroupEvidence, GroupObservation, PartitionTimes, Since, StuckRebalance, is_rebalancing};
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
 use kr_maps::CollectMap;
+use kr_text::duration::{millis, show_seconds};
 
 /// Time within which healthy members stop for a rebalance. They learn of it from a heartbeat, every 3 seconds by default.
 const STOPPED_WITHIN_MS: i64 = 4_000;
@@ -109,9 +110,9 @@ fn describe_partitions_stopped_first(seen: &GroupObservation) -> Option<String> 
 
     let oldest = unread().filter(|(_, at_ms)| at_ms - first_ms <= STOPPED_WITHIN_MS);
     Some(format!(
-        "the oldest unread records are in {}, {} s older than in others: suspect the member that read them",
+        "the oldest unread records are in {}, {} older than in others: suspect the member that read them",
         list(oldest.map(|(partition, _)| partition)),
-        (last_ms - first_ms) / 1000
+        show_seconds(millis(last_ms - first_ms))
     ))
 }
 
@@ -157,8 +158,8 @@ pub(crate) fn rebalancing(case: &GroupEvidence) -> Option<GroupFinding> {
 fn describe_epoch_change(case: &GroupEvidence) -> Option<String> {
     let before = case.first.group.epoch?;
     let after = case.second.group.epoch?;
-    let seconds = (case.second.at_ms - case.first.at_ms) / 1000;
-    (before != after).then(|| format!("the group epoch went from {before} to {after} within {seconds} s"))
+    let interval = show_seconds(millis(case.second.at_ms - case.first.at_ms));
+    (before != after).then(|| format!("the group epoch went from {before} to {after} within {interval}"))
 }
 
 /// Finds members that joined or left.

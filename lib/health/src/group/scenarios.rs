@@ -147,7 +147,7 @@ fn stuck_classic_rebalance_does_not_blame_the_waiting_members() {
     }
     assert_eq!(found(&case), ["!rebalancing"]);
     let evidence = &case.findings()[0].evidence[0];
-    assert!(evidence.starts_with("state PreparingRebalance for at least 6 s"), "{evidence}");
+    assert!(evidence.starts_with("state PreparingRebalance for at least 6s"), "{evidence}");
 }
 
 #[test]
@@ -273,9 +273,9 @@ fn time_of_an_owner_is_exact_only_if_the_assignment_was_observed() {
     let both = || vec![member("a", &[0]), member("b", &[1])];
     group.see(110, "Stable", both(), &[110, 110]);
     let case = group.see(130, "Stable", both(), &[130, 130]);
-    assert_eq!([owner(&case, 0), owner(&case, 1)], ["a at least 30 s", "b 20 s"]);
+    assert_eq!([owner(&case, 0), owner(&case, 1)], ["a at least 30s", "b 20s"]);
     // The partition may have had other owners while nobody watched.
-    assert_eq!(owner(&group.see(900, "Stable", both(), &[900, 900]), 1), "b at least 0 s");
+    assert_eq!(owner(&group.see(900, "Stable", both(), &[900, 900]), 1), "b at least 0s");
 }
 
 #[test]
@@ -288,11 +288,11 @@ fn watched_group_is_stuck_only_after_it_was_compared() {
     assert_eq!(finding.members, ["a"]);
     let [.., later] =
         [150, 200, 250].map(|second| group.see(second, "Stable", vec![member("a", &[0])], &[90]));
-    assert_eq!(later.findings()[0].what, "1 partition: no progress for at least 2 min");
+    assert_eq!(later.findings()[0].what, "1 partition: no progress for at least 2m");
     assert_eq!(
         finding.evidence,
         [
-            "t-0: stays at 900 with 350 unread records, the oldest at least 25 s old; read by client-a at /10.0.0.1"
+            "t-0: stays at 900 with 350 unread records, the oldest at least 25s old; read by client-a at /10.0.0.1"
         ]
     );
 }
@@ -322,7 +322,7 @@ fn classic_rebalance_suspects_the_member_that_stopped_committing_first() {
         );
         assert_eq!(
             finding.evidence[0],
-            "state PreparingRebalance for 10 s: it waits for members to rejoin, probably for client-frozen at /10.0.0.1"
+            "state PreparingRebalance for 10s: it waits for members to rejoin, probably for client-frozen at /10.0.0.1"
         );
     }
 }
@@ -346,7 +346,7 @@ fn classic_rebalance_without_assignments_names_the_partitions_that_stopped_first
     group.see(135, "PreparingRebalance", waiting(), &[100, 133]);
     let finding = group.see(145, "PreparingRebalance", waiting(), &[100, 133]).findings().remove(0);
     assert!(
-        finding.evidence[1].starts_with("the oldest unread records are in t-0, 33 s older"),
+        finding.evidence[1].starts_with("the oldest unread records are in t-0, 33s older"),
         "{finding:?}"
     );
 }
@@ -360,7 +360,7 @@ fn rebalance_that_advances_names_its_state_once() {
     group.members[0].epoch = Some(5);
     let second = GroupObservation::new(6_000, group, first.positions.clone(), Some(&first));
     let evidence = case(first, second).findings().remove(0).evidence;
-    assert_eq!(evidence, ["state Reconciling", "the group epoch went from 5 to 6 within 6 s"]);
+    assert_eq!(evidence, ["state Reconciling", "the group epoch went from 5 to 6 within 6s"]);
 }
 
 #[test]
@@ -381,7 +381,7 @@ fn time_lag_is_estimated_without_reading_records_unless_the_backlog_is_old() {
             unread.map(|unread| unread.map_or("-".to_owned(), |since| since.describe(second * 1_000 + 500)));
         texts.collect::<Vec<_>>().join(", ")
     });
-    assert_eq!(behind, ["-, at least 0 s", "3 s, at least 5 s", "6 s, at least 10 s", "-, at least 15 s"]);
+    assert_eq!(behind, ["-, at least 0s", "3s, at least 5s", "6s, at least 10s", "-, at least 15s"]);
 }
 
 #[test]

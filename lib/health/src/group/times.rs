@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_maps::CollectMap;
+use kr_text::duration::{millis, show_seconds};
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
@@ -30,14 +31,9 @@ pub struct Since {
 }
 
 impl Since {
-    /// Formats the time until `now_ms` as `12 s` or `at least 5 min`.
+    /// Formats the time until `now_ms` as `12s` or `at least 5m`.
     pub fn describe(self, now_ms: i64) -> String {
-        let span = match (now_ms - self.at_ms).max(0) / 1000 {
-            seconds @ ..120 => format!("{seconds} s"),
-            seconds @ ..7_200 => format!("{} min", seconds / 60),
-            seconds @ ..172_800 => format!("{} h", seconds / 3_600),
-            seconds => format!("{} days", seconds / 86_400),
-        };
+        let span = show_seconds(millis(now_ms - self.at_ms));
         if self.is_exact { span } else { format!("at least {span}") }
     }
 

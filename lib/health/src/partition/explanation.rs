@@ -362,10 +362,7 @@ mod tests {
     #[test]
     fn catching_up_falling_behind_and_stuck_are_distinguished() {
         let catching = findings(&facts((100, 110), (50, 80)));
-        assert_eq!(
-            catching,
-            ["certain: broker 2 is 30 records behind and catching up: in sync in about 3 s"]
-        );
+        assert_eq!(catching, ["certain: broker 2 is 30 records behind and catching up: in sync in about 3s"]);
         let falling = findings(&facts((100, 200), (50, 60)));
         let slow = "certain: broker 2 is 140 records behind and copies more slowly than producers write";
         assert_eq!(falling, [slow]);

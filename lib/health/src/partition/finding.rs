@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use kr_text::count::counted;
+use kr_text::duration::show_seconds;
 use kr_text::shell::operand;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
@@ -283,9 +284,9 @@ impl PartitionFinding {
             Reason::Failed(reason) => format!("{broker} cannot use this replica: {reason}"),
             Reason::CatchingUp { behind, left } => {
                 format!(
-                    "{broker} is {} behind and catching up: in sync in about {} s",
+                    "{broker} is {} behind and catching up: in sync in about {}",
                     counted(*behind, "record"),
-                    left.as_secs()
+                    show_seconds(*left)
                 )
             }
             Reason::FallingBehind { behind } => {
@@ -372,7 +373,7 @@ mod tests {
     #[test]
     fn catching_up_falling_behind_and_not_fetching_are_distinguished() {
         for (facts, text) in [
-            (up(60, 20.0, true), "broker 2 is 60 records behind and catching up: in sync in about 3 s"),
+            (up(60, 20.0, true), "broker 2 is 60 records behind and catching up: in sync in about 3s"),
             (up(60, -5.0, true), "broker 2 is 60 records behind and copies more slowly than producers write"),
             (up(60, 0.0, false), "broker 2 is 60 records behind and does not fetch this partition"),
             (up(0, 0.0, false), "broker 2 has caught up: the leader adds it to the ISR with its next fetch"),

@@ -1,13 +1,13 @@
 //! The certificate of a broker is about to expire. Open connections outlive it, so clients fail one by one.
 
 use kr_kafka::finding::Severity;
+use kr_text::duration::{millis, show_seconds};
 
 use super::declaration::Problem;
 use crate::cause::Cause;
 use crate::check_id::CheckId;
 use crate::data::Data;
 use crate::facts::Facts;
-use crate::group::Since;
 use crate::kind::CauseKind;
 use crate::nodes::Certificate;
 use crate::symptoms::check::{Check, Rule, Symptom};
@@ -41,7 +41,7 @@ impl Certificate {
         if self.until_ms <= now_ms {
             return format!("\"{}\" has expired", self.subject);
         }
-        let left = Since { at_ms: now_ms, is_exact: true }.describe(self.until_ms);
+        let left = show_seconds(millis(self.until_ms - now_ms));
         format!("\"{}\" expires in {left}", self.subject)
     }
 }

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 
 use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
+use kr_text::duration::{millis, show_duration};
 
 use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
@@ -186,7 +187,7 @@ impl GroupEvidence {
 
 /// Describes the alarm.
 pub(crate) fn finding(case: &GroupEvidence, alarm: &LateAlarm) -> Option<GroupFinding> {
-    let limit = Since { at_ms: 0, is_exact: true }.describe(alarm.limit.ms());
+    let limit = show_duration(millis(alarm.limit.ms()));
     let limit = match alarm.limit {
         Limit::Declared(_) => format!("the context allows {limit}"),
         Limit::WithMembers => format!("the limit is {limit} for a group that is not seen to catch up"),

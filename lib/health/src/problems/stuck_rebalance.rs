@@ -1,6 +1,7 @@
 //! A rebalance makes no progress. [`crate::GroupEvidence::stuck_rebalance`] finds the members that it waits for.
 
 use kr_kafka::finding::Severity;
+use kr_text::duration::show_duration;
 
 use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
@@ -31,9 +32,9 @@ impl GroupProblem {
     /// Returns the problem of a stuck rebalance.
     pub fn of_rebalance(stuck: &StuckRebalance) -> Self {
         let evidence = format!(
-            "{} for at least {} s: {}",
+            "{} for at least {}: {}",
             stuck.state,
-            StuckRebalance::AFTER.as_secs(),
+            show_duration(StuckRebalance::AFTER),
             stuck.describe()
         );
         Self { advice: Some(stuck.next()), ..Self::new(CauseKind::StuckRebalance, false, vec![evidence]) }

@@ -7,6 +7,7 @@ use kr_client::admin::{QuorumReplica, QuorumStatus};
 use kr_kafka::finding::Severity;
 use kr_kafka::profile::MetadataStore;
 use kr_text::count::counted;
+use kr_text::duration::{millis, show_duration};
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
@@ -108,8 +109,12 @@ pub const CHECKS: &[Check] = &[
                     let leader = replicas.clone().find(|replica| Some(replica.id) == q.leader)?;
                     let skew = leader.last_fetch_ms.filter(|ms| *ms > 0)? - now;
                     let side = if skew > 0 { "ahead of" } else { "behind" };
-                    (skew.abs() > SKEW_MS)
-                        .then(|| format!("the leader's clock is {} ms {side} this machine's", skew.abs()))
+                    (skew.abs() > SKEW_MS).then(|| {
+                        format!(
+                            "the leader's clock is {} {side} this machine's",
+                            show_duration(millis(skew.abs()))
+                        )
+                    })
                 })
             },
         },
@@ -214,7 +219,7 @@ fn behind(
                 format!("{} behind the leader", counted(progress.lag.unwrap_or(0), "record"))
             }
             ReplicaState::Silent => match progress.fetch_age {
-                Some(age) => format!("last fetch {} ms ago", age.as_millis()),
+                Some(age) => format!("last fetch {} ago", show_duration(age)),
                 None => "has not fetched from the leader".to_owned(),
             },
         };

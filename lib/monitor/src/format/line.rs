@@ -2,8 +2,8 @@
 //! not escaped here.
 
 use std::fmt::Write as _;
-use std::time::Duration;
 
+use kr_text::duration::show_duration;
 use kr_wire::ids::LeaderEpoch;
 
 use crate::event::{BrokerChange, Change, Event, EventTime, IsrChange};
@@ -43,7 +43,7 @@ pub fn describe_change(change: &Change) -> String {
             let mut text = format!("controller {} -> {}", text_or(*from, "none"), text_or(*to, "none"));
             let _ = write!(text, ", epoch {} -> {}", text_or(*from_epoch, "?"), text_or(*to_epoch, "?"));
             if let Some(without) = without {
-                let _ = write!(text, ", no controller for up to {}", seconds(*without));
+                let _ = write!(text, ", no controller for up to {}", show_duration(*without));
             }
             text
         }
@@ -73,7 +73,7 @@ pub fn describe_change(change: &Change) -> String {
 pub fn within(when: EventTime) -> String {
     match when {
         EventTime::At(_) => String::new(),
-        EventTime::Between(from, to) => format!("within {}", seconds(to.since(from))),
+        EventTime::Between(from, to) => format!("within {}", show_duration(to.since(from))),
     }
 }
 
@@ -129,10 +129,6 @@ fn broker(change: &BrokerChange, what: &str) -> String {
     }
 }
 
-fn seconds(span: Duration) -> String {
-    format!("{:.1} s", span.as_secs_f64())
-}
-
 #[cfg(test)]
 mod tests {
     use kr_client::admin::TopicPartition;
@@ -167,7 +163,7 @@ mod tests {
         assert_eq!(describe_change(&leader(7)), hidden);
         let hidden = "orders-7: leader 1 -> none, epoch 4 -> 6, 1 election in between was not seen";
         assert_eq!(describe_change(&leader(6)), hidden);
-        assert_eq!(within(EventTime::Between(Time(1000), Time(2500))), "within 1.5 s");
+        assert_eq!(within(EventTime::Between(Time(1000), Time(2500))), "within 1.5s");
     }
 
     #[test]

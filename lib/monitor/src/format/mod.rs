@@ -3,10 +3,10 @@
 pub mod line;
 pub mod words;
 
-use std::time::Duration;
-
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+pub use kr_text::duration::{show_duration as span, show_seconds as seconds};
+pub use kr_text::size::human_bytes as bytes;
 
 use crate::event::EventTime;
 use crate::snapshot::Time;
@@ -69,24 +69,6 @@ impl Zone {
     }
 }
 
-/// Formats a duration in at most seven columns: `12ms`, `4.2s`, `4m 10s`, `3h 05m`, `12d`.
-pub fn span(span: Duration) -> String {
-    let seconds = span.as_secs();
-    match seconds {
-        0 if span.as_millis() == 0 && span.as_micros() > 0 => "<1ms".to_owned(),
-        0 => format!("{}ms", span.as_millis()),
-        1..60 => format!("{}.{}s", seconds, span.subsec_millis() / 100),
-        60..3_600 => format!("{}m {:02}s", seconds / 60, seconds % 60),
-        3_600..86_400 => format!("{}h {:02}m", seconds / 3_600, seconds / 60 % 60),
-        _ => format!("{}d", seconds / 86_400),
-    }
-}
-
-/// Like [`span`], for a duration that is known only to the second: `0s`, `12s`, `4m 10s`.
-pub fn seconds(duration: Duration) -> String {
-    if duration.as_secs() < 60 { format!("{}s", duration.as_secs()) } else { span(duration) }
-}
-
 /// Formats a number with thousands separators.
 pub fn count(number: i64) -> String {
     let digits = number.unsigned_abs().to_string();
@@ -111,21 +93,6 @@ pub fn counted(number: i64, noun: &str) -> String {
     format!("{} {noun}{}", count(number), if number == 1 { "" } else { "s" })
 }
 
-/// Formats a size with its unit: `812 B`, `4.1 MB`. Units are powers of 1,000.
-pub fn bytes(bytes: u64) -> String {
-    const UNITS: [&str; 5] = ["KB", "MB", "GB", "TB", "PB"];
-    if bytes < 1_000 {
-        return format!("{bytes} B");
-    }
-    let mut value = bytes as f64 / 1_000.0;
-    let mut unit = 0;
-    while value >= 999.95 && unit + 1 < UNITS.len() {
-        value /= 1_000.0;
-        unit += 1;
-    }
-    format!("{value:.1} {}", UNITS[unit])
-}
-
 /// Formats a number per second: `0`, `0.3`, `12`, `1,204`.
 pub fn per_second(rate: f64) -> String {
     if rate > 0.0 && rate < 9.95 { format!("{:.1}", rate.max(0.1)) } else { count(rate.round() as i64) }
@@ -145,22 +112,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_take_at_most_seven_columns() {
-        let said: Vec<String> = [0, 12, 4_249, 59_999, 250_000, 11_100_000, 90_000_000]
-            .into_iter()
-            .map(|millis| span(Duration::from_millis(millis)))
-            .collect();
-        assert_eq!(said, ["0ms", "12ms", "4.2s", "59.9s", "4m 10s", "3h 05m", "1d"]);
-    }
-
-    #[test]
     fn numbers_have_commas_and_units() {
         assert_eq!(count(0), "0");
         assert_eq!(count(-1_234_567), "-1,234,567");
         assert_eq!((counted(1, "row").as_str(), counted(1_200, "row").as_str()), ("1 row", "1,200 rows"));
-        assert_eq!(bytes(999), "999 B");
-        assert_eq!(bytes(1_234_567), "1.2 MB");
-        assert_eq!(bytes(999_990_000), "1.0 GB");
         assert_eq!(rate(1_204.4), "+1,204");
         assert_eq!(rate(-2.04), "-2.0");
     }

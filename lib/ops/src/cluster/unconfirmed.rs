@@ -10,6 +10,7 @@ use kr_client::versions::NodeVersions;
 use kr_client::{Client, ErrorClass, Route};
 use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
+use kr_text::duration::show_duration;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -122,14 +123,14 @@ pub async fn versions(
     asked.join_all().await.into_iter().collect_map()
 }
 
-/// Formats a timeout with a precision of a tenth of a second.
+/// Returns the message for a request that was not answered in this time.
 pub fn no_answer_within(wait: Duration) -> String {
-    format!("no answer within {:.1} s", wait.as_secs_f32())
+    format!("no answer within {}", show_duration(wait))
 }
 
 /// Returns the message for a request to the active controller that was not answered in this time.
 pub fn no_controller_within(wait: Duration) -> String {
-    format!("no controller answers within {:.1} s", wait.as_secs_f32())
+    format!("no controller answers within {}", show_duration(wait))
 }
 
 /// Returns the message for an active controller that commits records, but has not answered in this time.

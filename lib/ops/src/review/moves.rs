@@ -1,11 +1,13 @@
 //! Steps that move replicas, or cancel such moves.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use kr_client::admin::{Reassignment, TopicPartition};
 use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
 use kr_text::count::counted;
+use kr_text::duration::show_seconds;
 use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
@@ -235,7 +237,10 @@ fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec
         Some(rate) => {
             effects.push(format!("throttled to {}/s per broker", human_bytes(*rate)));
             effects.extend(
-                costs.seconds_at(*rate).map(|seconds| format!("takes at least {seconds} s at that rate")),
+                costs
+                    .seconds_at(*rate)
+                    .map(Duration::from_secs)
+                    .map(|time| format!("takes at least {} at that rate", show_seconds(time))),
             );
         }
         None if costs.is_large() && !costs.is_known_to_be_large() => {
