@@ -54,6 +54,12 @@ pub fn is_internal(name: &str) -> bool {
     INTERNAL.contains(&name)
 }
 
+/// Returns true for the names that Kafka, its providers and tools use for their own topics, such as
+/// `__debezium-heartbeat.shop`. Most of them are not [internal](is_internal).
+pub fn is_reserved(name: &str) -> bool {
+    name.starts_with("__")
+}
+
 /// Returns true if another name could collide with this one: in metrics, where '.' equals '_', or in the file system.
 pub fn may_collide(name: &str, ignore_case: bool) -> bool {
     ignore_case || name.contains(['.', '_'])

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use kr_client::admin::Listing;
 use kr_copy::archive::{Archive, starts_like_archive};
 use kr_copy::{GroupChoice, MatchedTopics, SCHEMAS_TOPIC, Selection, Source, TopicState};
-use kr_ops::manifest::is_reserved_topic;
+use kr_kafka::topic_name;
 use kr_ops::observer::warn_each;
 use kr_ops::report::hidden_failure;
 use kr_text::list::comma_separated;
@@ -151,7 +151,7 @@ fn warn_of_cluster_state<'a>(topics: impl Iterator<Item = &'a String>, context: 
     const TOOL_TOPICS: [&str; 4] = ["_confluent*", "_redpanda*", "mm2-*.internal", "*.checkpoints.internal"];
 
     let holds_state = |name: &&String| {
-        is_reserved_topic(name) || TOOL_TOPICS.iter().any(|pattern| wildcard::matches(pattern, name))
+        topic_name::is_reserved(name) || TOOL_TOPICS.iter().any(|pattern| wildcard::matches(pattern, name))
     };
     let names = comma_separated(topics.filter(holds_state));
     if !names.is_empty() {

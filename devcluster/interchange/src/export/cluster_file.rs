@@ -6,10 +6,11 @@ use std::path::PathBuf;
 use kr_kafka::acl::Acl;
 use kr_kafka::quota::QuotaEntity;
 use kr_kafka::scram::ScramMechanism;
+use kr_kafka::topic_name;
 use kr_maps::CollectMap;
 use kr_metadata::{Image, ResourceType};
 use kr_ops::manifest::config_value::is_throttle;
-use kr_ops::manifest::{Manifest, Scope, Topic, User, is_reserved_topic};
+use kr_ops::manifest::{Manifest, Scope, Topic, User};
 
 use super::source::{Exported, Source};
 use crate::error::InterchangeError;
@@ -23,7 +24,7 @@ pub(super) fn write(source: &Source<'_>, exported: &mut Exported) -> Result<Path
 
 /// Converts the metadata of a cluster.
 pub(super) fn manifest(image: &Image) -> Manifest {
-    let topics = image.topics().filter(|topic| !is_reserved_topic(&topic.name));
+    let topics = image.topics().filter(|topic| !topic_name::is_reserved(&topic.name));
     let quotas = image
         .quotas()
         .iter()

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security};
+use kr_kafka::topic_name;
 use kr_log::layout::{self, Leftover};
 use kr_metadata::ResourceType;
 use kr_wire::metadata_records::ConfigRecord;
@@ -164,7 +165,7 @@ pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<()
     let info = SnapshotInfo {
         version: FORMAT,
         saved_ms,
-        topics: log.image.topics().filter(|topic| !topic.name.starts_with("__")).count(),
+        topics: log.image.topics().filter(|topic| !topic_name::is_reserved(&topic.name)).count(),
         size_bytes: total_size(&state, dir, is_cluster_file)?,
         origin: origin.to_owned(),
     };

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use kr_client::admin::{LogBatch, TopicPartition};
 use kr_kafka::secrets::shown_config;
+use kr_kafka::topic_name;
 use kr_wire::batch::{Batch, BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
@@ -191,7 +192,7 @@ impl LogState {
     }
 
     fn columns(&self, id: TopicId, topic: &TopicState) -> Arc<TopicColumns> {
-        let is_internal = topic.name.starts_with("__");
+        let is_internal = topic_name::is_internal(&topic.name);
         let mut columns = TopicColumns::new(Arc::clone(&topic.name), Some(id), is_internal);
         let is_offline = |id: &&NodeId| self.brokers.get(id).is_none_or(|broker| broker.is_fenced);
         for row in topic.partitions.iter().map_while(Option::as_ref) {

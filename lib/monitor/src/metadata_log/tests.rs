@@ -90,6 +90,15 @@ fn topic_creation_and_deletion_are_one_event_each() {
 }
 
 #[test]
+fn only_topics_of_kafka_itself_are_internal() {
+    for (name, is_internal) in [("__consumer_offsets", true), ("__debezium-heartbeat.shop", false)] {
+        let mut state = LogState::default();
+        play(&mut state, 0, 1, &new_topic(1, name, 1));
+        assert_eq!(state.changed_topics().unwrap().topics[0].is_internal, is_internal, "{name}");
+    }
+}
+
+#[test]
 fn fenced_broker_leaves_all_isrs_in_one_batch() {
     let mut state = LogState::default();
     play(&mut state, 0, 1, &[broker(1, false), broker(2, false), broker(3, false)]);

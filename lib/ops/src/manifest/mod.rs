@@ -14,8 +14,7 @@ mod scope;
 pub mod write;
 
 pub use model::{
-    GroupOffset, KIND, Manifest, Object, OffsetPosition, RecordFile, Section, Topic, User, is_reserved_topic,
-    password_variable,
+    GroupOffset, KIND, Manifest, Object, OffsetPosition, RecordFile, Section, Topic, User, password_variable,
 };
 pub use origin::{FileError, Origin, Source};
 pub use read::{Folder, Loaded, TEXT_BYTES_MAX, parse_assignment, read};

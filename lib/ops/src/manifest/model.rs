@@ -77,11 +77,6 @@ impl Topic {
     }
 }
 
-/// Returns true for the names that Kafka and its providers use for their own topics. They are neither exported nor pruned.
-pub fn is_reserved_topic(name: &str) -> bool {
-    name.starts_with("__")
-}
-
 /// A user with SCRAM credentials.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct User {

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use kr_kafka::acl::PatternType;
+use kr_kafka::topic_name;
 
-use crate::manifest::model::{ENTITY_KEYS, Object, RESOURCE_KEYS, Section, is_reserved_topic};
+use crate::manifest::model::{ENTITY_KEYS, Object, RESOURCE_KEYS, Section};
 use crate::topic::internal::application_patterns;
 
 /// Objects that belong to a file.
@@ -65,7 +66,7 @@ impl Scope {
 
     /// Returns true if the object may be deleted. Without `_schemas`, no record with a schema could be read any more.
     pub fn may_prune(&self, object: &Object) -> bool {
-        !matches!(object, Object::Topic(name) if is_reserved_topic(name) || name == "_schemas")
+        !matches!(object, Object::Topic(name) if topic_name::is_reserved(name) || name == "_schemas")
             && self.contains(object)
             && !any_matches(&self.unmanaged, object)
     }

@@ -18,7 +18,6 @@ use super::tally::Tally;
 use super::{Destination, ResendRequest, Scope};
 use crate::denied;
 use crate::error::Kind;
-use crate::manifest::is_reserved_topic;
 use crate::report::{Failure, failures};
 use crate::topic::internal::application_of;
 
@@ -197,7 +196,7 @@ fn refusal(topic: &str, is_named_by_user: bool) -> Option<Failure> {
     let owner = match topic {
         _ if is_named_by_user => None,
         "_schemas" => Some("the schema registry"),
-        _ if is_reserved_topic(topic) => Some("Kafka or its provider"),
+        _ if topic_name::is_reserved(topic) => Some("Kafka or its provider"),
         _ => application_of(topic),
     };
     Some(

@@ -12,6 +12,7 @@ use kr_client::admin::TopicPartition;
 use kr_health::checks::{self, Finding};
 use kr_health::{Cause, CheckId, Facts, Family, Severity, Target, diagnose};
 use kr_kafka::configs::MIN_ISR;
+use kr_kafka::topic_name;
 use kr_text::count::counted;
 
 use super::state::State;
@@ -206,7 +207,7 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<Che
 
     let mut findings = checks::run(after, &serious_checks);
     let is_internal_topic =
-        |subject: &Target| matches!(subject, Target::Topic(name) if name.starts_with("__"));
+        |subject: &Target| matches!(subject, Target::Topic(name) if topic_name::is_internal(name));
     findings.sort_by_key(|finding| is_internal_topic(&finding.symptom.subject));
 
     let mut evidence_of_new_topics = BTreeSet::new();

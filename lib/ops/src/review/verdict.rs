@@ -6,6 +6,7 @@ use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::safety::Operation;
 use kr_health::Facts;
+use kr_kafka::topic_name;
 use kr_text::count::counted;
 use serde::Serialize;
 
@@ -226,7 +227,7 @@ impl Review {
 
     /// Adds warnings about partitions, with one line for each topic, and Kafka's own topics last.
     pub(super) fn warn_by_topic(&mut self, mut warnings: Vec<(TopicPartition, Warning)>) {
-        warnings.sort_by_key(|(name, _)| (name.topic.starts_with("__"), name.clone()));
+        warnings.sort_by_key(|(name, _)| (topic_name::is_internal(&name.topic), name.clone()));
         self.warn(warnings.chunk_by(|one, other| one.0.topic == other.0.topic).map(|all| {
             let mut first = Warning {
                 keys: all.iter().flat_map(|(_, warning)| warning.keys.clone()).collect(),

@@ -3,8 +3,10 @@
 //! A doubtful exception gets a warning. It also stops a deletion if it is malformed, or if it matches nothing and
 //! another plausible reading of it covers the deleted object.
 
+use kr_kafka::topic_name;
+
 use super::{Change, ChangePlan, Impossible};
-use crate::manifest::model::{Manifest, Object, Section, is_reserved_topic};
+use crate::manifest::model::{Manifest, Object, Section};
 use crate::manifest::scope::{Selector, value_of};
 use crate::topic::internal::application_patterns;
 use crate::topic::pattern::NamePattern;
@@ -42,7 +44,7 @@ fn matches_any(selector: &Selector, objects: &[Object]) -> bool {
 }
 
 fn selects_reserved_topics(section: Section, selector: &Selector) -> bool {
-    section == Section::Topics && selector.0.values().any(|pattern| is_reserved_topic(pattern))
+    section == Section::Topics && selector.0.values().any(|pattern| topic_name::is_reserved(pattern))
 }
 
 /// Returns true for the exceptions that `kr export` writes for applications that may start later.
