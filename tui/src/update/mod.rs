@@ -77,7 +77,7 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
             model.playback.recording = recording;
         }
         Msg::CommandEnded(command_run, ran) => return change_dialog::ended(model, &command_run, ran),
-        Msg::Records(update) => record_browser::updated(model, update),
+        Msg::Records(update) => record_browser::apply_update(model, update),
         Msg::Contexts(contexts) => context_switch::listed(model, contexts),
         Msg::ContextFailed(reason) => context_switch::failed(model, &reason),
         Msg::Stop => return vec![Cmd::Quit],

@@ -90,18 +90,30 @@ fn next_partition(model: &mut Model) -> Vec<Cmd> {
     }
 }
 
-/// Prepares the records page for drawing: applies a report that arrived during a pause, scrolls to the selection, and
-/// formats the displayed record. Closes the page of a record that is no longer selected.
+/// Prepares the records page for drawing.
 fn prepare(model: &mut Model) {
-    let is_paused = model.frozen.is_some();
-    if !is_paused && let Some(report) = model.records.as_mut().and_then(|browser| browser.held.take()) {
-        updated(model, report);
-    }
+    apply_held_update(model);
 
     let panes = RecordPanes::of(model);
-    let opened = opened(model);
     let Some(browser) = &mut model.records else { return };
     browser.scroll(panes.rows());
+
+    prepare_detail(model, &panes);
+    close_unselected_record(model);
+}
+
+/// Applies an update that arrived during a pause, once the pause has ended.
+fn apply_held_update(model: &mut Model) {
+    let is_paused = model.frozen.is_some();
+    if !is_paused && let Some(update) = model.records.as_mut().and_then(|browser| browser.held.take()) {
+        apply_update(model, update);
+    }
+}
+
+/// Formats the displayed record for its pane, and keeps the scroll position within it.
+fn prepare_detail(model: &mut Model, panes: &RecordPanes) {
+    let opened = opened_record(model);
+    let Some(browser) = &mut model.records else { return };
 
     // A record is formatted again only if it or the width has changed.
     let record = displayed_record(browser, opened.as_ref());
@@ -123,8 +135,11 @@ fn prepare(model: &mut Model) {
         // The list is the only pane, so it has the focus.
         model.in_detail = false;
     }
+}
 
-    // The key for the previous page can lead to a record that is no longer selected.
+/// Closes the page of a record that is no longer selected. The key for the previous page can lead to one.
+fn close_unselected_record(model: &mut Model) {
+    let opened = opened_record(model);
     if opened.is_some() && opened != selected(model) {
         model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
     }
@@ -143,7 +158,7 @@ fn identity(record: &FoundRecord) -> Entity {
 }
 
 /// Returns the record whose page is in the path.
-fn opened(model: &Model) -> Option<Entity> {
+fn opened_record(model: &Model) -> Option<Entity> {
     model.path.iter().find_map(|page| match page {
         Page::Detail(record @ Entity::Record(..)) => Some(record.clone()),
         _ => None,
@@ -182,8 +197,8 @@ fn search_again(model: &mut Model, change: impl FnOnce(&mut RecordBrowser)) -> V
 }
 
 /// Shows a report of the search.
-pub fn updated(model: &mut Model, update: SearchUpdate) {
-    let is_opened = opened(model).is_some();
+pub fn apply_update(model: &mut Model, update: SearchUpdate) {
+    let is_opened = opened_record(model).is_some();
     let is_current =
         |browser: &&mut RecordBrowser| browser.is_running() && browser.latest.serial == update.serial;
     let Some(browser) = model.records.as_mut().filter(is_current) else { return };

@@ -42,12 +42,7 @@ pub fn lines(model: &Model, acl: &Arc<Acl>, width: u16) -> Vec<Line<'static>> {
     ];
     let mut lines = labelled(theme, facts, width);
 
-    let not_enforced = known(&cluster.unrecorded.acls).and_then(|list| list.not_enforced);
-    let not_enforced = not_enforced.map(|reason| format!("the cluster does not enforce it: {reason}"));
-    let knows_subnets = true;
-    let mistake =
-        acl.mistake(knows_subnets).map(|mistake| format!("it does not match as intended: {mistake}"));
-    for warning in not_enforced.into_iter().chain(mistake) {
+    for warning in warnings(model, acl) {
         lines.extend(wrap(theme.span(warning, Tone::Warn), width, 0));
     }
     if acl.resource_type == ResourceType::Topic {
@@ -64,6 +59,22 @@ pub fn lines(model: &Model, acl: &Arc<Acl>, width: u16) -> Vec<Line<'static>> {
     lines.push(section(theme, "Other ACLs of this principal", width));
     lines.extend(table(model, others().filter(|other| other.principal == acl.principal), width));
     lines
+}
+
+/// Returns the reasons why the ACL does not have its intended effect.
+fn warnings(model: &Model, acl: &Acl) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if let Some(reason) = known(&model.cluster_state().unrecorded.acls).and_then(|list| list.not_enforced) {
+        warnings.push(format!("the cluster does not enforce it: {reason}"));
+    }
+
+    // Only recent brokers match a host such as 10.0.0.0/8 as a subnet. The screen assumes that they do, so that it never
+    // warns about a valid ACL. `kr acl lint` checks their version.
+    let knows_subnets = true;
+    if let Some(mistake) = acl.mistake(knows_subnets) {
+        warnings.push(format!("it does not match as intended: {mistake}"));
+    }
+    warnings
 }
 
 fn resource(acl: &Acl) -> String {
