@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::secrets::is_secret_config;
-use kr_maps::CollectMap;
 use kr_metadata::image::{Image, Partition, ReplayError, ResourceType};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
@@ -182,7 +181,7 @@ pub fn compare(model: &Model, kraft: &Image, settings: &Settings, mask: &Mask) -
     }
 
     comparison.partitions(&zookeeper, kraft);
-    comparison.facts(&facts(&zookeeper), &facts(kraft), settings.password_secret.is_some(), mask);
+    comparison.compare_facts(&facts(&zookeeper), &facts(kraft), settings.password_secret.is_some(), mask);
     comparison.producer_ids(model, kraft);
     comparison
 }
@@ -190,54 +189,83 @@ pub fn compare(model: &Model, kraft: &Image, settings: &Settings, mask: &Mask) -
 /// Kind, name and field of a fact.
 type Key = (&'static str, String, String);
 
+/// Value of a fact that can only exist or be missing, such as an ACL. It appears in the JSON output.
+const PRESENT: &str = "there";
+
 /// Flattens an image into comparable values by kind, name and field. Leaves out partitions and producer ids.
 fn facts(image: &Image) -> BTreeMap<Key, String> {
-    let topics = image
-        .topics()
-        .map(|topic| (("topic", topic.name.to_string(), "id".to_owned()), topic.id.to_string()));
-
-    let kinds = [("topic config", ResourceType::Topic), (BROKER_CONFIG, ResourceType::Broker)];
-    let configs = kinds.into_iter().flat_map(|(kind, resource)| {
-        image.configs().names(resource).flat_map(move |name| {
-            let shown = if name.is_empty() { "<default>" } else { name };
-            let values = image.configs().resource(resource, name).into_iter().flatten();
-            values.map(move |(key, value)| ((kind, shown.to_owned(), key.clone()), value.clone()))
-        })
-    });
-
-    let quotas = image.quotas().iter().flat_map(|(entity, values)| {
-        let name = quota_entity(entity.iter().map(|(kind, name)| (kind, name)));
-        values.iter().map(move |(key, value)| (("quota", name.clone(), key.clone()), value.to_string()))
-    });
-
-    let credentials = image.scram().iter().map(|((mechanism, user), credential)| {
-        let value = format!(
-            "{:?} {:?} {:?} {}",
-            credential.salt, credential.stored_key, credential.server_key, credential.iterations
-        );
-        ((CREDENTIAL, user.clone(), self::ScramMechanism::from_wire(*mechanism).name().to_owned()), value)
-    });
-
-    let acls = image.acls().values().map(|acl| {
+    let mut facts = FactTable::default();
+    for topic in image.topics() {
+        facts.add("topic", &topic.name, "id", topic.id.to_string());
+    }
+    for acl in image.acls().values() {
         let (resource, entry) = describe_acl(acl);
-        (("acl", resource, entry), "there".to_owned())
-    });
+        facts.add("acl", &resource, &entry, PRESENT.to_owned());
+    }
 
-    let tokens = image.tokens().values().flat_map(|token| {
-        let mut renewers = token.renewers.clone();
-        renewers.sort();
-        let fields = [
-            ("owner", token.owner.clone()),
-            ("requester", token.requester.clone()),
-            ("renewers", renewers.join(", ")),
-            ("issued", token.issue_timestamp.to_string()),
-            ("expires", token.expiration_timestamp.to_string()),
-            ("ends", token.max_timestamp.to_string()),
-        ];
-        fields.map(|(field, value)| (("delegation token", token.token_id.clone(), field.to_owned()), value))
-    });
+    facts.add_configs(image, "topic config", ResourceType::Topic);
+    facts.add_configs(image, BROKER_CONFIG, ResourceType::Broker);
+    facts.add_quotas(image);
+    facts.add_credentials(image);
+    facts.add_tokens(image);
+    facts.0
+}
 
-    topics.chain(configs).chain(quotas).chain(credentials).chain(acls).chain(tokens).collect_map()
+/// Collects the facts of an image.
+#[derive(Default)]
+struct FactTable(BTreeMap<Key, String>);
+
+impl FactTable {
+    fn add(&mut self, kind: &'static str, name: &str, field: &str, value: String) {
+        self.0.insert((kind, name.to_owned(), field.to_owned()), value);
+    }
+
+    fn add_configs(&mut self, image: &Image, kind: &'static str, resource: ResourceType) {
+        for name in image.configs().names(resource) {
+            let shown = if name.is_empty() { "<default>" } else { name };
+            for (key, value) in image.configs().resource(resource, name).into_iter().flatten() {
+                self.add(kind, shown, key, value.clone());
+            }
+        }
+    }
+
+    fn add_quotas(&mut self, image: &Image) {
+        for (entity, values) in image.quotas() {
+            let name = quota_entity(entity.iter().map(|(kind, name)| (kind, name)));
+            for (key, value) in values {
+                self.add("quota", &name, key, value.to_string());
+            }
+        }
+    }
+
+    fn add_credentials(&mut self, image: &Image) {
+        for ((mechanism, user), credential) in image.scram() {
+            let value = format!(
+                "{:?} {:?} {:?} {}",
+                credential.salt, credential.stored_key, credential.server_key, credential.iterations
+            );
+            self.add(CREDENTIAL, user, ScramMechanism::from_wire(*mechanism).name(), value);
+        }
+    }
+
+    fn add_tokens(&mut self, image: &Image) {
+        for token in image.tokens().values() {
+            let mut renewers = token.renewers.clone();
+            renewers.sort();
+
+            let fields = [
+                ("owner", token.owner.clone()),
+                ("requester", token.requester.clone()),
+                ("renewers", renewers.join(", ")),
+                ("issued", token.issue_timestamp.to_string()),
+                ("expires", token.expiration_timestamp.to_string()),
+                ("ends", token.max_timestamp.to_string()),
+            ];
+            for (field, value) in fields {
+                self.add("delegation token", &token.token_id, field, value);
+            }
+        }
+    }
 }
 
 /// Describes the entity of a quota.
@@ -270,7 +298,7 @@ impl Comparison {
 
     /// Compares the facts of both sides, counts them, and records the differences with secrets masked. Unless
     /// `can_decode`, passwords are still encrypted on ZooKeeper's side and are reported as not compared.
-    fn facts(
+    fn compare_facts(
         &mut self,
         zookeeper: &BTreeMap<Key, String>,
         kraft: &BTreeMap<Key, String>,
@@ -331,8 +359,8 @@ impl Comparison {
     fn partition(&mut self, name: &str, zookeeper: Option<&Partition>, kraft: Option<&Partition>) {
         let key = |field: &str| (PARTITION, name.to_owned(), field.to_owned());
         let (Some(left), Some(right)) = (zookeeper, kraft) else {
-            let there = |side: Option<&Partition>| side.map(|_| "there".to_owned());
-            self.differences.insert(Difference::new(key(""), there(zookeeper), there(kraft)));
+            let presence = |side: Option<&Partition>| side.map(|_| PRESENT.to_owned());
+            self.differences.insert(Difference::new(key(""), presence(zookeeper), presence(kraft)));
             return;
         };
         for ((field, left), (_, right)) in fields(left).into_iter().zip(fields(right)) {

@@ -162,7 +162,7 @@ impl Drift {
                 let configs = NodeConfigs::of(facts, *id, &software);
                 let intended =
                     IntendedChanges { dynamic: &configs.dynamic, controllers: controllers.as_ref() };
-                drift.compare(&configs, &intended);
+                drift.check_node(&configs, &intended);
                 let has_reported_settings = configs.running.is_some();
                 if has_reported_settings {
                     drift.not_compared.extend(unverified_login(&configs.files[0]));
@@ -186,47 +186,31 @@ impl Drift {
 
     /// Compares each file of a node with the running broker and the installed file, and each phase with the previous one.
     /// Each setting is reported once. Those that cannot be compared go to `not_compared`.
-    fn compare(&mut self, configs: &NodeConfigs<'_>, intended: &IntendedChanges<'_>) {
+    fn check_node(&mut self, configs: &NodeConfigs<'_>, intended: &IntendedChanges<'_>) {
         let mut reported = ReportedKeys::default();
         let mut unknown = BTreeSet::new();
 
         for file in &configs.files {
             if let Some(running) = &configs.running {
-                let mut comparison = compare([file, running], intended);
-                // A difference that the image of a container may have caused counts as unknown.
-                let of_image =
-                    comparison.differences.extract_if(.., |found| may_be_from_image(file, &found.key));
-                unknown.extend(of_image.map(|difference| difference.key));
-                unknown.extend(comparison.unknown.drain(..));
-                unknown.retain(|key: &String| {
-                    !running.get(key).is_some_and(|value| is_image_default(file, key, value))
-                });
+                let comparison = compare_with_running(file, running, intended, &mut unknown);
                 self.from_cluster.extend(reported.add(file, comparison, "on the running broker"));
             }
             if let Some(installed) = &configs.installed {
-                let comparison = compare([file, installed], intended);
+                let comparison = compare(file, installed, intended);
                 self.from_cluster.extend(reported.add(file, comparison, "in the installed file"));
             }
         }
 
-        for pair in configs.files[configs.first_phase..].windows(2) {
-            let [earlier, later] = [&pair[0], &pair[1]];
-            let comparison = compare([later, earlier], intended);
+        let phases = &configs.files[configs.first_phase..];
+        for (earlier, later) in phases.iter().zip(phases.iter().skip(1)) {
+            let comparison = compare(later, earlier, intended);
             self.between_phases.extend(reported.add(later, comparison, &format!("in {}", earlier.name)));
         }
 
         unknown.retain(|key| !reported.0.contains(key));
         // With an installed file, the unknown settings were compared with that instead.
         if configs.installed.is_none() && !unknown.is_empty() {
-            let evidence =
-                format!("hidden by the broker, or not known here: {}", Vec::from_iter(unknown).join(", "));
-            let mut symptom = Symptom::of(&configs.files[0].name, evidence);
-            if configs.files[0].variables().is_some() {
-                symptom = symptom.with_fix(
-                    "make sure that the container runs with your current variables, or give a copy of the properties file in it to --installed",
-                );
-            }
-            self.not_compared.push(symptom);
+            self.not_compared.push(unknown_settings(&configs.files[0], unknown));
         }
     }
 
@@ -250,6 +234,35 @@ impl Drift {
         }
         self.from_cluster.extend(acls_without_authorizer(file, model));
     }
+}
+
+/// Compares a file with the running broker, and moves the keys that cannot be compared to `unknown`.
+fn compare_with_running(
+    file: &Properties,
+    running: &Properties,
+    intended: &IntendedChanges<'_>,
+    unknown: &mut BTreeSet<String>,
+) -> Comparison {
+    let mut comparison = compare(file, running, intended);
+    unknown.extend(comparison.unknown.drain(..));
+
+    // A difference that the image of a container may have caused is unknown, unless the value is the image's default.
+    let from_image = comparison.differences.extract_if(.., |found| may_be_from_image(file, &found.key));
+    unknown.extend(from_image.map(|difference| difference.key));
+    unknown.retain(|key| !running.get(key).is_some_and(|value| is_image_default(file, key, value)));
+    comparison
+}
+
+/// Returns the symptom for settings that could not be compared with the running broker.
+fn unknown_settings(file: &Properties, keys: BTreeSet<String>) -> Symptom {
+    let evidence = format!("hidden by the broker, or not known here: {}", Vec::from_iter(keys).join(", "));
+    let symptom = Symptom::of(&file.name, evidence);
+    if file.variables().is_none() {
+        return symptom;
+    }
+    symptom.with_fix(
+        "make sure that the container runs with your current variables, or give a copy of the properties file in it to --installed",
+    )
 }
 
 /// Settings of one node that already have a symptom.

@@ -66,8 +66,13 @@ pub(crate) struct Comparison {
     pub(crate) unknown: Vec<String>,
 }
 
-/// Compares two configurations of a node. Settings whose equality cannot be decided are listed as unknown.
-pub(crate) fn compare(pair: [&Properties; 2], intended: &IntendedChanges<'_>) -> Comparison {
+/// Compares a file with another configuration of its node. Settings whose equality cannot be decided are listed as unknown.
+pub(crate) fn compare(
+    file: &Properties,
+    baseline: &Properties,
+    intended: &IntendedChanges<'_>,
+) -> Comparison {
+    let pair = [file, baseline];
     let has_left_zookeeper = pair.iter().any(|node| node.is_kraft() && !node.is_true(FLAG));
     let nodes = pair.map(|node| if has_left_zookeeper { without_zookeeper(node) } else { node.clone() });
     // Set if exactly one of the two is from before the migration.
@@ -205,7 +210,8 @@ mod tests {
                 .map(|(key, value)| (key.to_owned(), value.to_owned())),
         );
         compare(
-            nodes.each_ref(),
+            &nodes[0],
+            &nodes[1],
             &IntendedChanges { dynamic: &dynamic, controllers: Some(&["User:c".to_owned()].into()) },
         )
     }

@@ -18,7 +18,7 @@ use kr_metadata::image::{Image, ResourceType};
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
-use super::{CREDENTIAL, Comparison, Difference, Key, facts, quota_entity};
+use super::{CREDENTIAL, Comparison, Difference, Key, PRESENT, facts, quota_entity};
 use crate::model::describe_acl;
 use crate::password::is_password;
 
@@ -149,7 +149,7 @@ fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
 
     for acl in reported.acls.iter().flatten() {
         let (resource, entry) = describe_acl(&acl_record(acl));
-        facts.insert(("acl", resource, entry), "there".to_owned());
+        facts.insert(("acl", resource, entry), PRESENT.to_owned());
     }
 
     for (user, credentials) in reported.users.iter().flatten() {
