@@ -78,14 +78,13 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let (ends, eligible) =
         tokio::join!(Ends::of(&client, &partitions), eligible_replicas(&client, &selected));
 
-    let any_eligible = eligible.as_ref().and_then(|all| all.values().next());
     for (topic_partition, partition) in &selected {
         let mut row =
             PartitionRow::of(topic_partition, partition, &ends, eligible.as_ref(), &facts.reassignments);
         if is_in_sync(partition)
-            && let Some(example) = any_eligible
+            && let Some(eligible) = &eligible
         {
-            add_empty_eligible_lists(&mut row, example);
+            add_empty_eligible_lists(&mut row, eligible);
         }
         report.items.push(PartitionListRow { topic: topic_partition.topic.to_string(), partition: row });
     }
@@ -135,12 +134,16 @@ async fn eligible_replicas(
     client.eligible_replicas(&names).await.ok().flatten()
 }
 
-/// Replaces unknown lists of eligible replicas by empty ones, if `example` shows that the cluster reports such lists.
-fn add_empty_eligible_lists(row: &mut PartitionRow, example: &EligibleReplicas) {
-    if example.eligible.is_some() {
+/// Gives a partition that is in sync empty lists of eligible replicas, although they may not have been requested. A list
+/// stays unknown if the cluster does not report it.
+fn add_empty_eligible_lists(row: &mut PartitionRow, reported: &BTreeMap<TopicPartition, EligibleReplicas>) {
+    // A cluster reports a list for all partitions or for none.
+    let Some(any_partition) = reported.values().next() else { return };
+
+    if any_partition.eligible.is_some() {
         row.eligible_leader_replicas.get_or_insert_default();
     }
-    if example.last_known.is_some() {
+    if any_partition.last_known.is_some() {
         row.last_known_eligible.get_or_insert_default();
     }
 }

@@ -65,13 +65,13 @@ pub(super) async fn write_and_read(
     measurement: &RefCell<Measurement>,
 ) -> Result<(), CliError> {
     let partitions = partitions_of(client, topic).await?;
-    let to_the_end = false;
+    let stops_at_end = false;
     // This also waits until each partition of a new topic has its leader.
-    let ends = ranges(client, &partitions, StartAt::Latest, to_the_end).await?;
+    let live_ranges = ranges(client, &partitions, StartAt::Latest, stops_at_end).await?;
     client.prepare_to_produce(&partitions);
 
     let reads = args.only != Some(Phase::Write);
-    let follower = reads.then(|| consumer(client, ends.clone()));
+    let live_consumer = reads.then(|| consumer(client, live_ranges.clone()));
     let load = Load {
         topic: Arc::from(topic),
         partitions: partitions.len(),
@@ -80,18 +80,27 @@ pub(super) async fn write_and_read(
         rate: args.rate,
         limits: args.limits(),
     };
-    let written = load::write(&Producer::new(client, options), follower, load, measurement).await;
+    let written = load::write(&Producer::new(client, options), live_consumer, load, measurement).await;
     written.map_err(|error| CliError::new(Failure::of(topic, &error).kind, with_causes(&*error)))?;
     if !reads {
         return Ok(());
     }
 
-    // The last fetches of the follower still occupy their connections.
+    // The last fetches of the live consumer still occupy their connections.
     tokio::time::sleep(FETCH_WAIT).await;
+    read_again(client, live_ranges, measurement).await
+}
+
+/// Reads as fast as possible from the starts of these ranges to the current ends of their partitions.
+async fn read_again(
+    client: &Client,
+    ranges: Vec<OffsetRange>,
+    measurement: &RefCell<Measurement>,
+) -> Result<(), CliError> {
     let starts: Vec<_> =
-        ends.into_iter().map(|end| (end.topic_partition, StartAt::Offset(end.from))).collect();
-    let to_the_end = true;
-    let written_ranges = client.spans(&starts, to_the_end, ISOLATION).await?;
+        ranges.into_iter().map(|range| (range.topic_partition, StartAt::Offset(range.from))).collect();
+    let stops_at_end = true;
+    let written_ranges = client.spans(&starts, stops_at_end, ISOLATION).await?;
     Ok(load::read(consumer(client, written_ranges), LoadLimits::default(), measurement).await?)
 }
 
@@ -110,10 +119,10 @@ async fn ranges(
     client: &Client,
     partitions: &[TopicPartition],
     start: StartAt,
-    to_the_end: bool,
+    stops_at_end: bool,
 ) -> Result<Vec<OffsetRange>, CliError> {
     let starts: Vec<_> = partitions.iter().map(|partition| (partition.clone(), start)).collect();
-    Ok(client.spans(&starts, to_the_end, ISOLATION).await?)
+    Ok(client.spans(&starts, stops_at_end, ISOLATION).await?)
 }
 
 fn consumer(client: &Client, ranges: Vec<OffsetRange>) -> Consumer {

@@ -90,19 +90,19 @@ struct Run {
     is_sending: bool,
 }
 
-/// Writes a load, and waits until it is acknowledged and the follower has read it. Fails with the first record that fails.
+/// Writes a load, and waits until it is acknowledged and the consumer has read it. Fails with the first record that fails.
 ///
-/// The follower must be at the end of all partitions.
+/// The consumer must be at the end of all partitions.
 pub async fn write(
     producer: &Producer,
-    follower: Option<Consumer>,
+    consumer: Option<Consumer>,
     load: Load,
     measurement: &RefCell<Measurement>,
 ) -> Result<(), Arc<Error>> {
-    let run = RefCell::new(Run::new(load, follower.is_some()));
+    let run = RefCell::new(Run::new(load, consumer.is_some()));
     let following = async {
-        let Some(mut follower) = follower else { return std::future::pending().await };
-        while let Some(chunk) = follower.next().await? {
+        let Some(mut consumer) = consumer else { return std::future::pending().await };
+        while let Some(chunk) = consumer.next().await? {
             run.borrow_mut().take_read(chunk.topic_partition.partition, chunk.next.0);
         }
         Err(Error::Closed("the reader"))
