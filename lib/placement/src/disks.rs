@@ -7,7 +7,7 @@ use std::cmp::{Ordering, Reverse};
 use crate::layout::{BrokerIndex, CHANGE, Layout, Shift, UNWANTED, keeps_goals, scatter};
 
 /// Distance from the mean up to which a broker is even.
-pub const EVEN_PERCENT: i128 = 5;
+const EVEN_PERCENT: i128 = 5;
 /// Distance that a plan aims for. It is smaller, so that the next plan is still empty after further writes.
 const TARGET_PERCENT: i128 = 2;
 /// Difference of two sizes below which the choice between them does not matter.
@@ -23,8 +23,11 @@ struct FairShare(i128);
 
 impl FairShare {
     fn new(layout: &Layout) -> Self {
-        let sharing = || layout.brokers.iter().filter(|load| load.takes_share);
-        Self(sharing().map(|load| load.bytes).sum::<i128>() / sharing().count().max(1) as i128)
+        Self::among(sharing_bytes(layout))
+    }
+
+    fn among(bytes: impl Iterator<Item = i128> + Clone) -> Self {
+        Self(bytes.clone().sum::<i128>() / bytes.count().max(1) as i128)
     }
 
     /// Returns the distance of a broker's bytes beyond the allowed percentage, in hundredths of a byte.
@@ -32,9 +35,19 @@ impl FairShare {
         ((bytes - self.0).abs() * 100 - self.0 * percent).max(0)
     }
 
-    fn is_even(self, layout: &Layout) -> bool {
-        layout.brokers.iter().all(|load| !load.takes_share || self.excess(load.bytes, EVEN_PERCENT) == 0)
+    fn is_even(self, mut bytes: impl Iterator<Item = i128>) -> bool {
+        bytes.all(|bytes| self.excess(bytes, EVEN_PERCENT) == 0)
     }
+}
+
+/// Returns the bytes of each broker that takes a share.
+fn sharing_bytes(layout: &Layout) -> impl Iterator<Item = i128> + Clone {
+    layout.brokers.iter().filter(|load| load.takes_share).map(|load| load.bytes)
+}
+
+/// Returns true if brokers with these bytes are so close to their mean that [`balance`] would leave them alone.
+pub fn are_even(bytes: impl Iterator<Item = i128> + Clone) -> bool {
+    FairShare::among(bytes.clone()).is_even(bytes)
 }
 
 /// Kinds of shifts that a pass over the partitions makes.
@@ -51,7 +64,7 @@ enum Pass {
 /// Shifts replicas until the bytes of all brokers are even, or no shift or swap helps.
 pub fn balance(layout: &mut Layout) {
     let share = FairShare::new(layout);
-    if share.is_even(layout) {
+    if share.is_even(sharing_bytes(layout)) {
         return;
     }
 
@@ -67,9 +80,9 @@ pub fn balance(layout: &mut Layout) {
     let mut balancer = ByteBalancer { layout, share, min_bytes, largest_first };
     while balancer.shift_replicas(Pass::SpreadTopics) {}
     while balancer.shift_replicas(Pass::WithinShare) {}
-    while !share.is_even(balancer.layout) && (balancer.shift_replicas(Pass::Any) || balancer.swap_replicas())
-    {
-    }
+    while !share.is_even(sharing_bytes(balancer.layout))
+        && (balancer.shift_replicas(Pass::Any) || balancer.swap_replicas())
+    {}
 }
 
 struct ByteBalancer<'a> {

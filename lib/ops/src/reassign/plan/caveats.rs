@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use kr_placement::disks::EVEN_PERCENT;
+use kr_placement::disks;
 use kr_placement::layout::{BrokerIndex, BrokerLoad};
 use kr_text::count::counted;
 use kr_text::size::human_bytes;
@@ -157,7 +157,7 @@ pub fn obstacle(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]
         (0..brokers.len()).filter(|broker| brokers[*broker].takes_share).collect();
     let is_even = |among: &[BrokerIndex]| match request.measure {
         BalanceMeasure::Count => are_counts_even(scope, lists, among),
-        BalanceMeasure::Bytes => are_bytes_even(brokers, among),
+        BalanceMeasure::Bytes => disks::are_even(among.iter().map(|broker| brokers[*broker].bytes)),
     };
     if is_even(&sharing) {
         return None;
@@ -223,10 +223,4 @@ fn are_counts_even(scope: &Scope<'_>, lists: &[Vec<NodeId>], among: &[BrokerInde
         start += topic.len();
     }
     scope.request.topics.is_some() || is_even(lists)
-}
-
-fn are_bytes_even(brokers: &[BrokerLoad], among: &[BrokerIndex]) -> bool {
-    let bytes = || among.iter().map(|broker| brokers[*broker].bytes);
-    let mean = bytes().sum::<i128>() / among.len().max(1) as i128;
-    bytes().all(|bytes| (bytes - mean).abs() * 100 <= mean * EVEN_PERCENT)
 }
