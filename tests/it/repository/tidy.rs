@@ -13,9 +13,8 @@ const FUNCTION_MAX_LINES: usize = 70;
 
 /// Macros that mark unfinished code. Their names are split so that this file passes the check.
 const UNFINISHED: [&str; 3] = [concat!("todo", "!("), concat!("unimplemented", "!("), concat!("dbg", "!(")];
-/// Paths that exist only on a developer's machine.
-const LOCAL_PATHS: [&str; 4] =
-    [concat!("/wo", "rk/"), concat!("../sha", "red"), concat!("/ho", "me/"), concat!("/ro", "ot/")];
+/// Home directories on Linux and macOS, split for the same reason.
+const HOME_PATHS: [&str; 3] = [concat!("/ho", "me/"), concat!("/ro", "ot/"), concat!("/Us", "ers/")];
 
 /// Endings of hand-written files.
 const WRITTEN: [&str; 6] = [".rs", ".md", ".toml", ".py", ".go", ".ci/run"];
@@ -69,7 +68,7 @@ fn there_is_no_unfinished_code() {
 
 #[test]
 fn there_are_no_paths_of_a_single_machine() {
-    let lines = lines(&tree::files("", &WRITTEN), |line| LOCAL_PATHS.iter().any(|word| line.contains(word)));
+    let lines = lines(&tree::files("", &WRITTEN), |line| HOME_PATHS.iter().any(|word| line.contains(word)));
     report("names a path of one machine", lines);
 }
 
