@@ -9,6 +9,8 @@ use kr_client::options::service::Service;
 use kr_client::options::tunnel;
 use kr_text::duration::parse_duration;
 
+use crate::declaration::Names;
+
 /// Heading of the options that every command accepts.
 pub(crate) const GLOBAL: &str = "Global options";
 
@@ -24,16 +26,16 @@ pub struct GlobalArgs {
         global = true,
         value_delimiter = ','
     )]
-    #[arg(aliases = ["bootstrap-servers", "brokers", "broker-list"])]
+    #[arg(aliases = ["bootstrap-servers", "brokers", "broker-list"], add = Names::FreeText)]
     pub bootstrap: Vec<String>,
 
     /// Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     #[arg(long = "bootstrap-controller", value_name = "CONTROLLERS", global = true, value_delimiter = ',')]
-    #[arg(conflicts_with = "bootstrap")]
+    #[arg(conflicts_with = "bootstrap", add = Names::FreeText)]
     pub bootstrap_controllers: Vec<String>,
 
     /// Context to use, see `kr context list`
-    #[arg(short = 'c', long = "context", value_name = "NAME", global = true)]
+    #[arg(short = 'c', long = "context", value_name = "NAME", global = true, add = Names::Contexts)]
     pub context: Option<String>,
 
     /// Configuration file [default: ~/.config/kr/config.toml]
@@ -48,6 +50,7 @@ pub struct GlobalArgs {
     /// Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     #[arg(short = 'X', long = "property", value_name = "KEY=VALUE", global = true)]
     #[arg(aliases = ["command-property", "producer-property", "consumer-property", "reader-property", "formatter-property"])]
+    #[arg(add = Names::Pairs(&Names::Properties))]
     pub properties: Vec<String>,
 
     /// Read the SASL password from the first line of standard input
@@ -56,7 +59,7 @@ pub struct GlobalArgs {
 
     /// Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be
     /// repeated
-    #[arg(long = "address-map", value_name = "FROM=TO", global = true)]
+    #[arg(long = "address-map", value_name = "FROM=TO", global = true, add = Names::FreeText)]
     pub address_map: Vec<String>,
 
     /// Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
@@ -64,7 +67,7 @@ pub struct GlobalArgs {
     pub proxy: Option<String>,
 
     /// Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    #[arg(long = "proxy-command", value_name = "COMMAND", global = true)]
+    #[arg(long = "proxy-command", value_name = "COMMAND", global = true, add = Names::FreeText)]
     pub proxy_command: Option<String>,
 
     /// Schema registry, as URLs separated by commas: https://HOST:PORT

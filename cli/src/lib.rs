@@ -7,7 +7,7 @@
 //! |---|---|
 //! | parse | [`parse`], with the words in [`syntax`] and the global options in [`args`] |
 //! | connect | [`config`] merges the settings, and [`context`] connects on first use |
-//! | run | [`commands`], with the shared arguments in [`inputs`] |
+//! | run | [`commands`], each with its [`declaration`], and the shared arguments in [`inputs`] |
 //! | confirm | [`change`] reviews, asks, sends and records |
 //! | print | [`output`] and [`error`], to the streams in [`process`] |
 
@@ -16,6 +16,7 @@ pub mod change;
 pub mod commands;
 pub mod config;
 pub mod context;
+pub mod declaration;
 pub mod error;
 pub mod inputs;
 mod kafka_scripts;
@@ -39,8 +40,10 @@ use tracing_subscriber::fmt::time::FormatTime;
 
 use commands::{Cli, Command};
 use config::Config;
+use context::denial::Rights;
 use context::program::{NestedRun, Program};
-use context::{Context, needs, rights, suggest};
+use context::{Context, suggest};
+use declaration::Declaration;
 use kafka_scripts::Invocation;
 use output::{ViewOptions, schemas, watch_option};
 use parse::guess::Guess;
@@ -154,7 +157,15 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 
 /// Runs a parsed command in its own runtime and reports its error, if any.
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
-    context.rights = rights::Rights::of(matches);
+    let (path, arguments) = args::innermost(matches);
+    if let Some(declaration) = Declaration::find(&path) {
+        context.rights = Rights(declaration.rights_with(arguments));
+        // Early requests only help a command that runs once.
+        if watch_option::interval(matches).is_none() {
+            context.needs = declaration.client_needs();
+        }
+    }
+
     match run_in_new_runtime(command, matches, &mut context) {
         Ok(exit) => exit,
         Err(error) => {
@@ -184,7 +195,6 @@ fn run_in_new_runtime(
         if let Some(interval) = watch_option::interval(matches) {
             return watch::run(matches, interval, context).await;
         }
-        context.needs = needs::of(matches);
         let outcome = commands::run(command, context).await;
         suggest::names(outcome, context).await
     });

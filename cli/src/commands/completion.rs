@@ -3,6 +3,8 @@
 use crate::commands::prelude::*;
 use crate::syntax::completion_scripts::Shell;
 
+declare!("completion", selects: Nothing, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   echo 'eval \"$(kr completion bash)\"' >> ~/.bashrc

@@ -14,6 +14,8 @@ use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
 use crate::output::rows::cause::{self, CauseRow};
 
+declare!("explain", selects: Cluster, needs: [Quorum, Records], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr explain
@@ -27,6 +29,8 @@ Examples:
 pub struct ExplainArgs {
     /// Partition (orders-0), topic, group, connector or node id [default: the whole cluster]
     #[arg(value_name = "NAME")]
+    #[arg(add = Names::AnyOf(&[Names::TOPICS, Names::GROUPS, Names::BROKERS, Names::CONNECTORS]))]
+    #[arg(add = Dash::PipedNames)]
     name: Option<String>,
     #[command(flatten)]
     fail_on: FailOnAlarmArgs,

@@ -4,6 +4,8 @@ use crate::change::journal::selected_entries;
 use crate::commands::prelude::*;
 use crate::output::rows::journal::ChangeRow;
 
+declare!("journal", selects: Nothing, needs: [], rights: []);
+
 /// Arguments of `kr journal`.
 #[derive(Debug, Args)]
 pub struct JournalArgs {

@@ -54,6 +54,7 @@ use kr_ops::error::Kind;
 use crate::args::GlobalArgs;
 use crate::context::Context;
 use crate::context::open_change::record_interruption;
+use crate::declaration::Names;
 use crate::error::{CliError, Exit};
 use crate::inputs::selection::topics::TopicSelection;
 
@@ -386,11 +387,12 @@ pub enum OffsetCommand {
     /// shows the committed offsets with their lag, as `kr group lag --per-partition` does. A name stands for
     /// a group if no topic has it, or with --group. Without a name, all topics are listed.
     #[command(aliases = ["ls", "get"], after_help = OFFSET_LIST_EXAMPLES)]
+    #[command(mut_arg("names", |names| names.add(Names::AnyOf(&[Names::TOPICS, Names::GROUPS]))))]
     List {
         #[command(flatten)]
         of_topics: topic::offsets::OffsetsArgs,
         /// Show the committed offsets of this group; may be repeated
-        #[arg(short = 'g', long = "group", value_name = "GROUP")]
+        #[arg(short = 'g', long = "group", value_name = "GROUP", add = Names::GROUPS)]
         #[arg(conflicts_with_all = ["at", "partitions", "regex", "prefix"])]
         groups: Vec<String>,
     },

@@ -13,6 +13,7 @@ pub(crate) use serde::Serialize;
 pub(crate) use crate::args::ChangeArgs;
 pub(crate) use crate::change;
 pub(crate) use crate::context::Context;
+pub(crate) use crate::declaration::{Dash, Names, declare};
 pub(crate) use crate::error::{CliError, Exit};
 pub(crate) use crate::output::schemas::{published, published_as};
 pub(crate) use crate::output::{Cell, Columns, Item, Page, Table, TextStyle};

@@ -24,6 +24,8 @@ use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
 use crate::output::rows::cause::CauseRow;
 
+declare!("pulse", selects: Cluster, needs: [Quorum, Records], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr pulse
   kr pulse -w
@@ -37,6 +39,7 @@ const EXAMPLES: &str = "Examples:
 pub struct PulseArgs {
     /// Serve /metrics for Prometheus until interrupted; a bare port binds to 127.0.0.1
     #[arg(long, value_name = "[HOST:]PORT", value_parser = serve::parse_address, conflicts_with = "fail_on")]
+    #[arg(add = Names::FreeText)]
     listen: Option<String>,
     #[command(flatten)]
     fail_on: FailOnAlarmArgs,

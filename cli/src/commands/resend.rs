@@ -24,6 +24,8 @@ use crate::commands::prelude::*;
 use crate::inputs::record_options::{filter, window};
 use crate::process::signals;
 
+declare!("resend", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic, WriteTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr resend orders-dlt --dry-run
@@ -36,17 +38,17 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ResendArgs {
     /// Topic with the dead letters
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     topic: String,
     /// Only send this record; if it is no dead letter, send it to its own topic
-    #[arg(long, value_name = "PARTITION:OFFSET", value_parser = parse_record)]
+    #[arg(long, value_name = "PARTITION:OFFSET", value_parser = parse_record, add = Names::FreeText)]
     #[arg(conflicts_with_all = ["partitions", "offset", "until", "condition", "limit"])]
     record: Option<(PartitionId, Offset)>,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Vec<PartitionSet>,
     /// Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
-    #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
+    #[arg(long, value_name = "POSITION", allow_hyphen_values = true, add = Names::Words(&["start", "end"]))]
     offset: Option<String>,
     /// Position to stop at: an offset or a TIME; the record there is not sent [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
@@ -58,7 +60,7 @@ pub struct ResendArgs {
     #[arg(short = 'n', long, value_name = "N")]
     limit: Option<u64>,
     /// Send all records to this topic, whatever their headers name
-    #[arg(long, value_name = "TOPIC")]
+    #[arg(long, value_name = "TOPIC", add = Names::TOPICS)]
     to: Option<String>,
     /// Mark the records as done without sending them
     #[arg(long, conflicts_with_all = ["to", "again", "rate"])]
@@ -70,7 +72,7 @@ pub struct ResendArgs {
     #[arg(long, conflicts_with = "again")]
     unconfirmed: bool,
     /// Group that stores the progress
-    #[arg(short = 'g', long, value_name = "GROUP", default_value = "kr-resend")]
+    #[arg(short = 'g', long, value_name = "GROUP", default_value = "kr-resend", add = Names::GROUPS)]
     group: String,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]

@@ -22,6 +22,8 @@ pub use args::TuiArgs;
 use contexts::ConfiguredContexts;
 use kr_text::zone;
 
+declare!("tui", selects: Cluster, needs: [], rights: []);
+
 /// Runs `kr tui` on a cluster or a recording. With `--export`, converts the recording instead, and needs no terminal.
 ///
 /// `follow_migration` selects the cluster of a folder, and starts to read the status of its migration.

@@ -30,6 +30,8 @@ use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
 
+declare!("watch", selects: Cluster, needs: [], rights: []);
+
 const HELP: &str = "Examples:
   kr watch
   kr watch --kind leader,isr- --topic orders
@@ -53,13 +55,13 @@ pub struct WatchArgs {
     #[arg(long = "kind", value_name = "KINDS", value_delimiter = ',')]
     kinds: Vec<KindArg>,
     /// Only events of this topic; may be repeated
-    #[arg(long = "topic", value_name = "TOPIC")]
+    #[arg(long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Only events of this partition of the topic
     #[arg(short = 'p', long, value_name = "N", requires = "topics")]
     partition: Option<i32>,
     /// Only events about this broker, its leaders and its ISR memberships
-    #[arg(long, value_name = "ID", conflicts_with = "topics")]
+    #[arg(long, value_name = "ID", conflicts_with = "topics", add = Names::BROKERS)]
     broker: Option<i32>,
     /// Start with past events, as far back as the metadata log goes
     #[arg(long)]

@@ -10,10 +10,11 @@ use kr_devcluster::ClusterDir;
 use kr_text::shell::{option, word};
 use serde_json::Value;
 
-use crate::args::GlobalArgs;
+use crate::args::{GlobalArgs, is_below};
 use crate::config::dev_login::{DEFAULT_NAME, NAME_VARIABLE, admin_of};
 use crate::config::suggested::{cluster_options, config_option};
 use crate::config::{Config, ValueSource};
+use crate::declaration::{Declaration, Selects};
 use crate::process::environment::Environment;
 
 /// Start of a command in a message.
@@ -28,10 +29,6 @@ const WITHOUT_CLUSTER: [&str; 4] = ["--help", "--list", "--sample", "--version"]
 /// Advice for a command that asks a broker in migration mode about the controllers.
 pub(crate) const MIGRATION_HINT: &str =
     "brokers in migration mode do not report the controllers; `kr migrate status DIR` shows them";
-
-/// Verbs of `kr migrate` that take a folder, besides the gates.
-const VERBS_WITH_FOLDER: [&str; 10] =
-    ["brief", "check", "dry-run", "nightly", "plan", "post", "prepare", "rehearse", "status", "verify"];
 
 /// Fields and columns whose text is written by `kr`. All others may contain data, which must not be changed.
 const ADVICE_FIELDS: [&str; 19] = [
@@ -163,12 +160,12 @@ impl Target {
     /// Returns a command of `kr migrate` with the folder after its verb, or `None` if it takes no folder.
     fn with_folder(&self, words: &[&str]) -> Option<String> {
         let folder = self.migration.as_deref()?;
-        let (verb, rest) = words.split_at(match words {
-            _ if words.iter().any(|word| WITHOUT_CLUSTER.contains(word)) => return None,
-            ["kr", "migrate", "gate", _, ..] => 4,
-            ["kr", "migrate", verb, ..] if VERBS_WITH_FOLDER.contains(verb) => 3,
-            _ => return None,
-        });
+        let (selects, length) = find_command(words);
+        if selects != Selects::Migration || words.iter().any(|word| WITHOUT_CLUSTER.contains(word)) {
+            return None;
+        }
+
+        let (verb, rest) = words.split_at(length);
         let has_folder = rest.first().is_some_and(|word| *word == "--" || !word.starts_with('-'));
         Some(if has_folder { words.join(" ") } else { [verb, &[folder], rest].concat().join(" ") })
     }
@@ -178,25 +175,52 @@ impl Target {
         let has = |options: &[&str]| {
             words.iter().any(|word| options.contains(&word.split_once('=').map_or(*word, |(name, _)| name)))
         };
-        let selection = match words {
-            _ if has(&WITHOUT_CLUSTER) => return String::new(),
-            // These name a part of `kr`, or a command that reads no configuration.
-            ["kr", "dev" | "migrate"]
-            | ["kr", "dev", "fault" | "fixture" | "node" | "snapshot"]
-            | ["kr", "completion" | "journal" | "man", ..] => return String::new(),
+        if has(&WITHOUT_CLUSTER) {
+            return String::new();
+        }
+
+        let (selects, _) = find_command(words);
+        let selection = match selects {
+            Selects::Nothing => return String::new(),
             _ if has(&SELECTION) => "",
-            ["kr", "dev", "import" | "list" | "run", ..]
-            | ["kr", "dev", "fixture", "start", ..]
-            | ["kr", "dev", "snapshot", "delete" | "list", ..] => "",
-            ["kr", "dev", ..] if has(&["--name"]) => "",
-            ["kr", "dev", ..] => &self.dev,
-            ["kr", "context", verb, ..] if *verb != "doctor" => "",
-            ["kr", ..] => &self.cluster,
-            _ => return String::new(),
+            Selects::ConfigFile => "",
+            Selects::DevCluster if has(&["--name"]) => "",
+            Selects::DevCluster => &self.dev,
+            Selects::Cluster | Selects::Migration => &self.cluster,
         };
         let config = if has(&["--config"]) { "" } else { &self.config };
         format!("{config}{selection}")
     }
+}
+
+/// Returns what the command at the start of a line selects, and the number of its words, including `kr`.
+fn find_command(words: &[&str]) -> (Selects, usize) {
+    if words.first() != Some(&"kr") {
+        return (Selects::Nothing, 0);
+    }
+
+    // An alias or a leading option ends the search, and most commands select a cluster.
+    let mut found = (Selects::Cluster, 1);
+    for length in 2..=words.len() {
+        let Some(selects) = selected_by(&words[1..length].join(" ")) else { break };
+        found = (selects, length);
+    }
+    found
+}
+
+/// Returns what a command or a noun selects, or `None` if it does not exist.
+fn selected_by(command: &str) -> Option<Selects> {
+    if let Some(declaration) = Declaration::find(command) {
+        return Some(declaration.selects);
+    }
+
+    // A noun such as `kr acl` stands for its verbs if they all connect in one way. `kr dev` only names a part of `kr`.
+    let mut verbs =
+        Declaration::all().filter(|(path, _)| is_below(path, command)).map(|(_, verb)| verb.selects);
+    let first = verbs.next()?;
+    let all_connect =
+        matches!(first, Selects::Cluster | Selects::Migration) && verbs.all(|other| other == first);
+    Some(if all_connect { Selects::Cluster } else { Selects::Nothing })
 }
 
 /// Returns true if a field or a column with this name contains advice.
@@ -271,6 +295,8 @@ mod tests {
             (r"`kr group lag 'a`b'\'' -- -c '`", r"`kr group lag 'a`b'\'' -- -c ' -c 'my prod'`"),
             ("`kr export | sort | kr apply -`", "`kr export -c 'my prod' | sort | kr apply - -c 'my prod'`"),
             ("`kr group lag 'a | kr b'`", "`kr group lag 'a | kr b' -c 'my prod'`"),
+            ("`kr acl`", "`kr acl -c 'my prod'`"),
+            ("`kr context doctor`", "`kr context doctor -c 'my prod'`"),
             ("`kr dev heal`", "`kr dev heal --name test`"),
             ("`kr migrate status`", "`kr migrate status -c 'my prod'`"),
         ] {
@@ -284,28 +310,14 @@ mod tests {
             "`kr topic list -b a:1`",
             "`kr topic list -c=-x`",
             "`kr context add`",
+            "`kr dev import a`",
+            "`kr dev snapshot`",
+            "`kr journal`",
+            "`kr migrate`",
             "`kr topic",
             "kr doctor",
         ] {
             assert_eq!(target().in_text(hint), hint);
-        }
-    }
-
-    #[test]
-    fn every_command_accepts_the_options_that_it_gets() {
-        let target = Target { cluster: " -c test".to_owned(), ..target() };
-        let root = crate::parse::tree::full();
-        for leaf in crate::parse::tree::leaves(&root).iter().filter(|leaf| !leaf.is_hidden) {
-            let noun = leaf.path.split(' ').next().unwrap();
-            let has_name = leaf.command.get_arguments().any(|arg| arg.get_long() == Some("name"));
-            let wanted = match noun {
-                "dev" if has_name && leaf.path != "dev import" => " --name test",
-                "context" if leaf.path == "context doctor" => " -c test",
-                "completion" | "context" | "dev" | "journal" | "man" => "",
-                _ => " -c test",
-            };
-            let command = format!("kr {}", leaf.path);
-            assert_eq!(target.in_command(&command), command + wanted);
         }
     }
 

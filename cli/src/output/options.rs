@@ -9,6 +9,7 @@ use kr_text::nesting;
 
 use super::metrics;
 use crate::args::innermost;
+use crate::declaration::Names;
 
 /// Maximum length of a JSONPath expression or a template. Long chains of operators are compiled recursively.
 const EXPRESSION_MAX_BYTES: usize = 4096;
@@ -175,9 +176,11 @@ pub(crate) struct ViewArgs {
     output: FormatArg,
     /// Only show these columns, in this order; table headings and field names both work
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = HEADING)]
+    #[arg(add = Names::Fields)]
     columns: Vec<String>,
     /// Sort by a column or field; COLUMN:desc sorts in descending order
     #[arg(long, value_name = "COLUMN", value_parser = parse_sort, help_heading = HEADING)]
+    #[arg(add = Names::Fields)]
     sort_by: Option<SortOrder>,
     /// Omit the header row
     #[arg(long, help_heading = HEADING)]

@@ -1,4 +1,4 @@
-//! Replaces the argument `-` with the names on standard input, wherever a command takes names.
+//! Replaces the argument `-` with the names on standard input, where an operand declares [`Dash::PipedNames`].
 //!
 //! This happens before the line is parsed, so that the names are checked like typed ones. Lists of topics and groups
 //! are read by the commands ([`names`]), which combine them with patterns.
@@ -7,23 +7,14 @@ use std::ffi::OsString;
 
 use clap::{Arg, ArgAction};
 
+use crate::declaration::Dash;
 use crate::error::CliError;
 use crate::inputs::selection::names;
 use crate::parse::tree;
 use crate::process::io::Io;
 use crate::syntax::split_line::SplitLine;
 
-/// Placeholders of the arguments that `-o name` prints, apart from topics and groups.
-const NAMES: [&str; 10] =
-    ["PARTITION", "BROKER", "NODE", "ID", "NAME", "NAMES", "SUBJECT", "CONNECTOR", "SNAPSHOT", "TARGET"];
-
-/// Commands that take a list of topics or groups without [`names`].
-const WITH_PLAIN_LIST: [&str; 4] = ["consume", "tail", "topic consume", "dev rebalance"];
-
-/// Commands that give `-` a meaning of their own in place of a single topic.
-const WITH_OWN_DASH: [&str; 3] = ["produce", "topic produce", "topic config unset"];
-
-/// Argument that is valid for each of these placeholders.
+/// Argument that is valid for every kind of name.
 const PLACEHOLDER: &str = "0";
 
 /// Command line without `-`.
@@ -35,7 +26,7 @@ pub(crate) struct ExpandedLine {
 }
 
 /// Argument `-` that stands for names.
-struct Dash {
+struct TypedDash {
     /// Index among the words of the line.
     position: usize,
     /// True if the command takes any number of names there.
@@ -82,7 +73,7 @@ fn single_name(names: &[String]) -> Result<&str, CliError> {
     }
 }
 
-fn find_dash(args: &[OsString]) -> Option<Dash> {
+fn find_dash(args: &[OsString]) -> Option<TypedDash> {
     // Building the tree takes long.
     if args.iter().all(|word| word != "-") {
         return None;
@@ -97,18 +88,10 @@ fn find_dash(args: &[OsString]) -> Option<Dash> {
     let positionals: Vec<&Arg> = line.command.get_positionals().collect();
     let argument = positionals.get(index).or(positionals.last())?;
     let is_list = matches!(argument.get_action(), ArgAction::Append);
-    takes_names(&line.path.join(" "), argument, is_list).then(|| Dash {
+    let takes_names = argument.get::<Dash>() == Some(&Dash::PipedNames);
+    takes_names.then(|| TypedDash {
         position: operands[index],
         is_list,
         has_neighbours: is_list && operands.len() > positionals.len(),
     })
-}
-
-fn takes_names(command: &str, argument: &Arg, is_list: bool) -> bool {
-    let Some([placeholder]) = argument.get_value_names() else { return false };
-    match placeholder.as_str() {
-        "TOPIC" | "GROUP" if is_list => WITH_PLAIN_LIST.contains(&command),
-        "TOPIC" | "GROUP" => !WITH_OWN_DASH.contains(&command),
-        other => NAMES.contains(&other),
-    }
 }

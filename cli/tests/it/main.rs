@@ -9,6 +9,7 @@ mod consume_produce;
 mod contexts;
 mod contract;
 mod conventions;
+mod declarations;
 mod diagnosis;
 mod diff;
 mod examples;

@@ -351,7 +351,30 @@ fn completion_reads_the_line_like_the_program_and_offers_values() {
         ("kr broker config set 1 unclean.leader.election.enable=f", "unclean.leader.election.enable=false"),
         ("kr -X security.protocol=SASL_S", "security.protocol=SASL_SSL"),
         ("kr topic list -X security.prot", "security.protocol="),
+        ("kr produce t --property parse.k", "parse.key="),
+        ("kr produce t --property parse.key=t", "parse.key=true"),
+        ("kr tail t --property print.k", "print.key="),
+        ("kr topic config get t retention.m", "retention.ms"),
+        ("kr broker config get 1 num.io", "num.io.threads"),
+        ("kr config get topic/pay", "topic/payments"),
+        ("kr config get topic/t retention.m", "retention.ms"),
+        ("kr man topic desc", "describe"),
     ] {
         assert_eq!(completions(&cluster, &Vec::from_iter(line.split(' '))), [wanted], "{line}");
+    }
+}
+
+#[test]
+fn shared_argument_completes_the_names_of_each_command() {
+    let cluster = cluster();
+    cluster.state().groups.entry("payroll".to_owned()).or_default();
+
+    for (line, wanted) in [
+        ("kr offset list pay", "payments payroll"),
+        ("kr topic describe pay", "payments"),
+        ("kr topic config get retention.m", ""),
+        ("kr topic list --property parse.k", ""),
+    ] {
+        assert_eq!(completions(&cluster, &Vec::from_iter(line.split(' '))).join(" "), wanted, "{line}");
     }
 }

@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::context::Context;
+use crate::declaration::Names;
 use crate::error::{CliError, Exit};
 use crate::output::schemas::published;
 use crate::output::{Cell, Columns, Item};
@@ -22,7 +23,7 @@ pub struct SelectArgs {
     #[arg(long)]
     pub all: bool,
     /// Only show this key, even if it has its default value; may be repeated
-    #[arg(short = 'k', long = "key", value_name = "KEY", value_delimiter = ',')]
+    #[arg(short = 'k', long = "key", value_name = "KEY", value_delimiter = ',', add = Names::BrokerConfigs)]
     pub keys: Vec<String>,
 }
 

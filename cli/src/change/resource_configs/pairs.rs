@@ -10,6 +10,7 @@ use kr_ops::report::Failure;
 
 use crate::config::property_file;
 use crate::context::Context;
+use crate::declaration::Names;
 use crate::error::CliError;
 use crate::inputs::files::read_properties;
 
@@ -17,7 +18,7 @@ use crate::inputs::files::read_properties;
 #[derive(Debug, Args)]
 pub struct PairFileArgs {
     /// Read more KEY=VALUE lines from a properties file; `-` is standard input
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", add = Names::Paths)]
     pub file: Option<String>,
 }
 

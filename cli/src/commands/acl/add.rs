@@ -9,6 +9,8 @@ use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
+declare!("acl add", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr acl add --allow audit --producer --topic orders --transactional-id orders- --prefix
@@ -42,7 +44,7 @@ pub struct AddArgs {
     #[command(flatten)]
     rules: RuleArgs,
     /// Add the ACLs of a cluster file, or in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = RULE_OPTIONS)]
+    #[arg(long, value_name = "FILE", conflicts_with_all = RULE_OPTIONS, add = Names::Paths)]
     file: Option<String>,
     #[command(flatten)]
     lockout: LockoutArgs,

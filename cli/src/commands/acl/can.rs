@@ -11,6 +11,8 @@ use kr_ops::acl::principal;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
+declare!("acl can", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr acl can audit read topic:orders
@@ -22,13 +24,13 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct CanArgs {
     /// Principal: NAME or User:NAME
-    #[arg(value_name = "PRINCIPAL")]
+    #[arg(value_name = "PRINCIPAL", add = Names::PRINCIPALS, add = Dash::AsTyped)]
     principal: String,
     /// Operation: read, write, create, delete, alter, describe, ...
-    #[arg(value_name = "OPERATION")]
+    #[arg(value_name = "OPERATION", add = Names::AclOperations, add = Dash::AsTyped)]
     operation: AclOperation,
     /// Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
-    #[arg(value_name = "RESOURCE")]
+    #[arg(value_name = "RESOURCE", add = Names::ACL_RESOURCES, add = Dash::AsTyped)]
     resource: Resource,
     /// Address of the client [default: one that no ACL names]
     #[arg(long, value_name = "ADDRESS")]

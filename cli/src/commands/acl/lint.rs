@@ -9,6 +9,8 @@ use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 use crate::output::severity::FailOnWarningArgs;
 
+declare!("acl lint", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr acl lint`.
 #[derive(Debug, Args)]
 pub struct LintArgs {

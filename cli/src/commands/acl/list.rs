@@ -6,6 +6,8 @@ use super::rules::{FilterArgs, Pattern};
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
+declare!("acl list", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr acl list

@@ -7,6 +7,8 @@ use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
+declare!("acl remove", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr acl remove --allow audit --op read --topic orders

@@ -6,28 +6,29 @@ use clap::{Args, ValueEnum};
 use kr_client::admin::{Acl, AclIndex, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_ops::acl::principal;
 
+use crate::declaration::Names;
 use crate::error::CliError;
 
 /// Resources by type and name.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ResourceArgs {
     /// Topic; `*` is every topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "NAME")]
+    #[arg(short = 't', long = "topic", value_name = "NAME", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Consumer group
-    #[arg(short = 'g', long = "group", value_name = "NAME")]
+    #[arg(short = 'g', long = "group", value_name = "NAME", add = Names::GROUPS)]
     groups: Vec<String>,
     /// The cluster itself
     #[arg(long)]
     cluster: bool,
     /// Transactional id
-    #[arg(long = "transactional-id", value_name = "ID")]
+    #[arg(long = "transactional-id", value_name = "ID", add = Names::TRANSACTIONS)]
     transactional_ids: Vec<String>,
     /// Delegation token
-    #[arg(long = "token", alias = "delegation-token", value_name = "ID")]
+    #[arg(long = "token", alias = "delegation-token", value_name = "ID", add = Names::TOKENS)]
     tokens: Vec<String>,
     /// User, for operations on the user's delegation tokens: NAME or User:NAME
-    #[arg(long = "user", alias = "user-principal", value_name = "PRINCIPAL")]
+    #[arg(long = "user", alias = "user-principal", value_name = "PRINCIPAL", add = Names::PRINCIPALS)]
     users: Vec<String>,
 }
 
@@ -92,13 +93,14 @@ impl RoleArgs {
 #[derive(Clone, Debug, Default, Args)]
 pub struct RuleArgs {
     /// Principal to allow: NAME or User:NAME; `*` is everyone; may be repeated
-    #[arg(long, alias = "allow-principal", value_name = "PRINCIPAL")]
+    #[arg(long, alias = "allow-principal", value_name = "PRINCIPAL", add = Names::PRINCIPALS)]
     allow: Vec<String>,
     /// Principal to deny
-    #[arg(long, alias = "deny-principal", value_name = "PRINCIPAL")]
+    #[arg(long, alias = "deny-principal", value_name = "PRINCIPAL", add = Names::PRINCIPALS)]
     deny: Vec<String>,
     /// Operations, separated by commas: all, read, write, create, delete, alter, describe, ...
     #[arg(long = "op", alias = "operation", value_name = "OPERATION", value_delimiter = ',')]
+    #[arg(add = Names::AclOperations)]
     operations: Vec<AclOperation>,
     #[command(flatten)]
     resources: ResourceArgs,
@@ -225,21 +227,22 @@ pub enum Pattern {
 #[derive(Clone, Debug, Default, Args)]
 pub struct FilterArgs {
     /// Only ACLs of this principal, NAME or User:NAME; may be repeated
-    #[arg(long = "principal", value_name = "PRINCIPAL")]
+    #[arg(long = "principal", value_name = "PRINCIPAL", add = Names::PRINCIPALS)]
     principals: Vec<String>,
     /// Only ACLs that allow this principal
-    #[arg(long, alias = "allow-principal", value_name = "PRINCIPAL")]
+    #[arg(long, alias = "allow-principal", value_name = "PRINCIPAL", add = Names::PRINCIPALS)]
     allow: Vec<String>,
     /// Only ACLs that deny this principal
-    #[arg(long, alias = "deny-principal", value_name = "PRINCIPAL")]
+    #[arg(long, alias = "deny-principal", value_name = "PRINCIPAL", add = Names::PRINCIPALS)]
     deny: Vec<String>,
     /// Only ACLs for these operations, separated by commas
     #[arg(long = "op", alias = "operation", value_name = "OPERATION", value_delimiter = ',')]
+    #[arg(add = Names::AclOperations)]
     operations: Vec<AclOperation>,
     #[command(flatten)]
     resources: ResourceArgs,
     /// Only ACLs for this type of resource
-    #[arg(long = "type", value_name = "TYPE")]
+    #[arg(long = "type", value_name = "TYPE", add = Names::ResourceTypes)]
     types: Vec<ResourceType>,
     /// Pattern type of the resource names
     #[arg(long, alias = "resource-pattern-type", value_enum, conflicts_with = "prefix")]

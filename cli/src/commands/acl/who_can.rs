@@ -7,6 +7,8 @@ use kr_ops::acl::authorizer::{Authorizer, Resource, knows_subnets};
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
+declare!("acl who-can", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr acl who-can read topic:orders
@@ -17,10 +19,10 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct WhoCanArgs {
     /// Operation: read, write, create, delete, alter, describe, ...
-    #[arg(value_name = "OPERATION")]
+    #[arg(value_name = "OPERATION", add = Names::AclOperations, add = Dash::AsTyped)]
     operation: AclOperation,
     /// Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
-    #[arg(value_name = "RESOURCE")]
+    #[arg(value_name = "RESOURCE", add = Names::ACL_RESOURCES, add = Dash::AsTyped)]
     resource: Resource,
 }
 

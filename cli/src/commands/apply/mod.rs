@@ -29,6 +29,8 @@ use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 use crate::inputs::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
 
+declare!("apply", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr apply cluster.yaml --dry-run

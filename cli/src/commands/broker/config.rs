@@ -11,6 +11,14 @@ use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
+declare!("broker config get" | "broker config diff", selects: Cluster, needs: [], rights: []);
+declare!(
+    "broker config set" | "broker config unset" | "broker config append" | "broker config subtract",
+    selects: Cluster,
+    needs: [],
+    rights: [AlterClusterConfigs]
+);
+
 const EXAMPLES: &str = "\
 Examples:
   kr broker config get 1 --all
@@ -76,6 +84,8 @@ struct BrokerArgs {
 pub struct GetArgs {
     /// Broker ids: 1, 1-3 or 0,2-4; keys may follow
     #[arg(value_name = "ID", required_unless_present = "default")]
+    #[arg(add = Names::AnyOf(&[Names::BROKERS, Names::Later(&Names::BrokerConfigs)]))]
+    #[arg(add = Dash::PipedNames)]
     brokers: Vec<get::ResourceOrKey<BrokerSet>>,
     #[command(flatten)]
     all_brokers: BrokerArgs,
@@ -88,6 +98,8 @@ pub struct GetArgs {
 pub struct SetArgs {
     /// Broker id (not with --default), then KEY=VALUE pairs
     #[arg(value_name = "[ID] KEY=VALUE", required_unless_present = "file")]
+    #[arg(add = Names::AnyOf(&[Names::BROKERS, Names::Pairs(&Names::BrokerConfigs)]))]
+    #[arg(add = Dash::AsTyped)]
     given: Vec<String>,
     #[command(flatten)]
     file: PairFileArgs,
@@ -102,6 +114,7 @@ pub struct SetArgs {
 pub struct UnsetArgs {
     /// Broker id (not with --default), then keys
     #[arg(value_name = "[ID] KEY", required = true)]
+    #[arg(add = Names::AnyOf(&[Names::BROKERS, Names::BrokerConfigs]), add = Dash::AsTyped)]
     given: Vec<String>,
     #[command(flatten)]
     all_brokers: BrokerArgs,
@@ -113,7 +126,7 @@ pub struct UnsetArgs {
 #[derive(Debug, Args)]
 pub struct DiffArgs {
     /// Broker ids: 1, 1-3 or 0,2-4 [default: all]
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::BROKERS, add = Dash::PipedNames)]
     brokers: Vec<BrokerSet>,
     /// Include configs that always differ: ids, addresses, directories, racks
     #[arg(long)]

@@ -11,11 +11,13 @@ use kr_text::list::comma_separated;
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
+declare!("broker demote", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 /// Arguments of `kr broker demote`.
 #[derive(Debug, Args)]
 pub struct DemoteArgs {
     /// Brokers that should lead nothing: 3, 1-3 or 0,2-4
-    #[arg(value_name = "BROKER", required = true)]
+    #[arg(value_name = "BROKER", required = true, add = Names::BROKERS, add = Dash::PipedNames)]
     brokers: Vec<BrokerSet>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -11,11 +11,13 @@ use super::list::BrokerRow;
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
+declare!("broker describe", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr broker describe`.
 #[derive(Debug, Args)]
 pub struct DescribeArgs {
     /// Broker ids: 1, 1-3 or 0,2-4
-    #[arg(value_name = "ID", required = true)]
+    #[arg(value_name = "ID", required = true, add = Names::BROKERS, add = Dash::PipedNames)]
     brokers: Vec<BrokerSet>,
 }
 

@@ -7,6 +7,14 @@ use crate::change::resource_configs::pairs::{edits, key_value};
 use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
 
+declare!("broker logger list", selects: Cluster, needs: [], rights: []);
+declare!(
+    "broker logger set" | "broker logger reset",
+    selects: Cluster,
+    needs: [],
+    rights: [AlterClusterConfigs]
+);
+
 /// Log levels that brokers accept.
 const LEVELS: [&str; 6] = ["FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
 
@@ -38,10 +46,10 @@ pub enum LoggerCommand {
 #[derive(Debug, Args)]
 pub struct ListArgs {
     /// Broker id
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::BROKERS, add = Dash::PipedNames)]
     broker: i32,
     /// Only show this logger; may be repeated
-    #[arg(value_name = "LOGGER")]
+    #[arg(value_name = "LOGGER", add = Names::LOGGERS, add = Dash::AsTyped)]
     loggers: Vec<String>,
 }
 
@@ -49,10 +57,11 @@ pub struct ListArgs {
 #[derive(Debug, Args)]
 pub struct SetArgs {
     /// Broker id
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::BROKERS, add = Dash::PipedNames)]
     broker: i32,
     /// Loggers with their new level: FATAL, ERROR, WARN, INFO, DEBUG or TRACE
     #[arg(value_name = "LOGGER=LEVEL", required = true, value_parser = parse_level)]
+    #[arg(add = Names::Pairs(&Names::LOGGERS), add = Dash::AsTyped)]
     levels: Vec<(String, String)>,
     #[command(flatten)]
     change: ChangeArgs,
@@ -62,10 +71,10 @@ pub struct SetArgs {
 #[derive(Debug, Args)]
 pub struct ResetArgs {
     /// Broker id
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::BROKERS, add = Dash::PipedNames)]
     broker: i32,
     /// Loggers
-    #[arg(value_name = "LOGGER", required = true)]
+    #[arg(value_name = "LOGGER", required = true, add = Names::LOGGERS, add = Dash::AsTyped)]
     loggers: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -9,11 +9,13 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
+declare!("broker unregister", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 /// Arguments of `kr broker unregister`.
 #[derive(Debug, Args)]
 pub struct UnregisterArgs {
     /// Broker id
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::BROKERS, add = Dash::PipedNames)]
     broker: i32,
     /// Unregister a broker that is still running; it registers again at its next start
     #[arg(long = "unsafe", alias = "even-active")]

@@ -9,6 +9,13 @@ use super::list::describe_subscriptions;
 use crate::change::resource_configs::set;
 use crate::commands::prelude::*;
 
+declare!(
+    "client-metrics set" | "client-metrics delete",
+    selects: Cluster,
+    needs: [],
+    rights: [AlterClusterConfigs]
+);
+
 /// Configs of a subscription.
 const KEYS: [&str; 3] = ["interval.ms", "match", "metrics"];
 
@@ -22,16 +29,16 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct SetArgs {
     /// Name of the subscription
-    #[arg(value_name = "NAME")]
+    #[arg(value_name = "NAME", add = Names::SUBSCRIPTIONS, add = Dash::PipedNames)]
     name: String,
     /// Metric name prefixes, separated by commas; `*` is every metric
-    #[arg(long, value_name = "PREFIXES")]
+    #[arg(long, value_name = "PREFIXES", add = Names::FreeText)]
     metrics: Option<String>,
     /// Interval between pushes of a client, from 100ms to 1h
     #[arg(long, value_name = "DURATION", value_parser = parse_with_unit)]
     interval: Option<Duration>,
     /// Only clients that match NAME=REGEX; may be repeated, and all must match
-    #[arg(long = "match", value_name = "NAME=REGEX")]
+    #[arg(long = "match", value_name = "NAME=REGEX", add = Names::FreeText)]
     matches: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,
@@ -41,7 +48,7 @@ pub struct SetArgs {
 #[derive(Debug, Args)]
 pub struct DeleteArgs {
     /// Names of the subscriptions
-    #[arg(value_name = "NAME", required = true)]
+    #[arg(value_name = "NAME", required = true, add = Names::SUBSCRIPTIONS, add = Dash::PipedNames)]
     names: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -6,11 +6,13 @@ use kr_client::{Error, ErrorCode};
 use crate::change::resource_configs::get;
 use crate::commands::prelude::*;
 
+declare!("client-metrics list" | "client-metrics describe", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr client-metrics describe`.
 #[derive(Debug, Args)]
 pub struct DescribeArgs {
     /// Names of the subscriptions [default: all]
-    #[arg(value_name = "NAME")]
+    #[arg(value_name = "NAME", add = Names::SUBSCRIPTIONS, add = Dash::PipedNames)]
     names: Vec<String>,
 }
 

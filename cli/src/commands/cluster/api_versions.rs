@@ -6,11 +6,13 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
+declare!("cluster api-versions", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr cluster api-versions`.
 #[derive(Debug, Args)]
 pub struct ApiVersionsArgs {
     /// Broker ids [default: all]
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", add = Names::NODES, add = Dash::PipedNames)]
     nodes: Vec<i32>,
 }
 

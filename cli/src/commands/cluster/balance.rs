@@ -8,6 +8,8 @@ use kr_text::size::human_bytes;
 
 use crate::commands::prelude::*;
 
+declare!("cluster balance", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr cluster balance`.
 #[derive(Debug, Args)]
 pub struct BalanceArgs {

@@ -2,6 +2,8 @@
 
 use crate::commands::prelude::*;
 
+declare!("cluster id", selects: Cluster, needs: [], rights: []);
+
 #[derive(Debug, Serialize, JsonSchema)]
 struct ClusterIdRow {
     cluster_id: String,

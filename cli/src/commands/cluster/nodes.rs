@@ -8,6 +8,8 @@ use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
 
+declare!("cluster nodes", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr cluster nodes

@@ -7,6 +7,13 @@ use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_value};
 use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
 
+declare!(
+    "config get" | "config set" | "config unset" | "config append" | "config subtract",
+    selects: Cluster,
+    needs: [],
+    rights: []
+);
+
 const EXAMPLES: &str = "\
 Examples:
   kr config get topic/orders
@@ -15,6 +22,17 @@ Examples:
   kr config set topic/orders retention.ms=7d segment.bytes=512Mi
   kr config set topic/orders --file orders.properties --dry-run
   kr config unset group/billing consumer.session.timeout.ms --dry-run";
+
+const ENTITIES: Names = Names::AnyOf(&[
+    Names::Words(&["broker/default"]),
+    Names::After("topic/", &Names::TOPICS),
+    Names::After("group/", &Names::GROUPS),
+    Names::After("broker/", &Names::BROKERS),
+    Names::After("logger/", &Names::BROKERS),
+    Names::After("client-metrics/", &Names::SUBSCRIPTIONS),
+]);
+
+const KEYS: Names = Names::AnyOf(&[Names::TopicConfigs, Names::GroupConfigs, Names::BrokerConfigs]);
 
 /// Verbs of `kr config`.
 #[derive(Debug, Subcommand)]
@@ -48,9 +66,11 @@ pub enum ConfigCommand {
 
 /// Arguments of `kr config get`.
 #[derive(Debug, Args)]
+#[command(mut_arg("keys", |keys| keys.add(KEYS)))]
 pub struct GetArgs {
     /// topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME; keys may follow
     #[arg(value_name = "ENTITY", required = true)]
+    #[arg(add = Names::AnyOf(&[ENTITIES, Names::Later(&KEYS)]), add = Dash::AsTyped)]
     entities: Vec<get::ResourceOrKey<Entity>>,
     #[command(flatten)]
     select: get::SelectArgs,
@@ -60,10 +80,11 @@ pub struct GetArgs {
 #[derive(Debug, Args)]
 pub struct PairArgs {
     /// topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    #[arg(value_name = "ENTITY")]
+    #[arg(value_name = "ENTITY", add = ENTITIES, add = Dash::AsTyped)]
     entity: Entity,
     /// Keys with their new values
     #[arg(value_name = "KEY=VALUE", required_unless_present = "file", value_parser = key_value)]
+    #[arg(add = Names::Pairs(&KEYS), add = Dash::AsTyped)]
     pairs: Vec<(String, String)>,
     #[command(flatten)]
     file: PairFileArgs,
@@ -75,10 +96,10 @@ pub struct PairArgs {
 #[derive(Debug, Args)]
 pub struct UnsetArgs {
     /// topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    #[arg(value_name = "ENTITY")]
+    #[arg(value_name = "ENTITY", add = ENTITIES, add = Dash::AsTyped)]
     entity: Entity,
     /// Keys to remove
-    #[arg(value_name = "KEY", required = true)]
+    #[arg(value_name = "KEY", required = true, add = KEYS, add = Dash::AsTyped)]
     keys: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -9,6 +9,8 @@ use super::row::parse_name;
 use crate::commands::prelude::*;
 use crate::inputs::files::read_properties;
 
+declare!("connect apply", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr connect apply orders-sink.json --dry-run
@@ -20,10 +22,10 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ApplyArgs {
     /// JSON or properties files of connectors; - is standard input
-    #[arg(value_name = "FILE", required = true)]
+    #[arg(value_name = "FILE", required = true, add = Names::Paths, add = Dash::AsTyped)]
     files: Vec<String>,
     /// Name of the connector, instead of the one in the file
-    #[arg(long, value_name = "CONNECTOR", value_parser = parse_name)]
+    #[arg(long, value_name = "CONNECTOR", value_parser = parse_name, add = Names::CONNECTORS)]
     name: Option<String>,
     #[command(flatten)]
     change: WaitingChangeArgs,

@@ -9,6 +9,13 @@ use super::outcome::{Plan, WaitingChangeArgs};
 use super::row::parse_name;
 use crate::commands::prelude::*;
 
+declare!(
+    "connect restart" | "connect pause" | "connect resume" | "connect stop" | "connect delete",
+    selects: Cluster,
+    needs: [],
+    rights: []
+);
+
 const RESTART_EXAMPLES: &str = "\
 Examples:
   kr connect restart orders-sink
@@ -20,6 +27,7 @@ Examples:
 struct Selection {
     /// Connectors to change
     #[arg(value_name = "CONNECTOR", required_unless_present = "all", value_parser = parse_name)]
+    #[arg(add = Names::CONNECTORS, add = Dash::PipedNames)]
     names: Vec<String>,
     /// Change all connectors that need it
     #[arg(long, conflicts_with = "names")]
@@ -75,6 +83,7 @@ pub struct StateArgs {
 pub struct DeleteArgs {
     /// Connectors to delete
     #[arg(value_name = "CONNECTOR", required = true, value_parser = parse_name)]
+    #[arg(add = Names::CONNECTORS, add = Dash::PipedNames)]
     names: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -12,6 +12,8 @@ use kr_text::list::comma_separated;
 use super::row::{StateFields, parse_name};
 use crate::commands::prelude::*;
 
+declare!("connect describe", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr connect describe orders-sink
@@ -26,6 +28,7 @@ const LAG_WAIT: Duration = Duration::from_secs(5);
 pub struct DescribeArgs {
     /// Connectors to show
     #[arg(value_name = "CONNECTOR", required = true, value_parser = parse_name)]
+    #[arg(add = Names::CONNECTORS, add = Dash::PipedNames)]
     names: Vec<String>,
 }
 

@@ -8,6 +8,8 @@ use kr_text::wildcard::matches;
 use super::row::StateFields;
 use crate::commands::prelude::*;
 
+declare!("connect list", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr connect list
@@ -19,7 +21,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ListArgs {
     /// Only connectors with this name, in which * stands for any text
-    #[arg(value_name = "PATTERN")]
+    #[arg(value_name = "PATTERN", add = Names::CONNECTORS, add = Dash::AsTyped)]
     pattern: Option<String>,
     /// Only connectors in these states
     #[arg(long, value_name = "STATE", value_delimiter = ',', value_parser = state_parser(), ignore_case = true)]

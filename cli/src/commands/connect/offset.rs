@@ -8,6 +8,8 @@ use super::outcome::Plan;
 use super::row::parse_name;
 use crate::commands::prelude::*;
 
+declare!("connect offset list" | "connect offset reset", selects: Cluster, needs: [], rights: []);
+
 /// Verbs of `kr connect offset`.
 #[derive(Debug, Subcommand)]
 pub enum OffsetCommand {
@@ -30,6 +32,7 @@ pub enum OffsetCommand {
 pub struct ListArgs {
     /// Name of the connector
     #[arg(value_name = "CONNECTOR", value_parser = parse_name)]
+    #[arg(add = Names::CONNECTORS, add = Dash::PipedNames)]
     name: String,
 }
 
@@ -38,6 +41,7 @@ pub struct ListArgs {
 pub struct ResetArgs {
     /// Name of the connector
     #[arg(value_name = "CONNECTOR", value_parser = parse_name)]
+    #[arg(add = Names::CONNECTORS, add = Dash::PipedNames)]
     name: String,
     #[command(flatten)]
     change: ChangeArgs,

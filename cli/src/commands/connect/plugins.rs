@@ -4,6 +4,8 @@ use kr_connect::Plugin;
 
 use crate::commands::prelude::*;
 
+declare!("connect plugins", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr connect plugins`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  kr connect plugins\n  kr connect plugins --all")]

@@ -26,6 +26,7 @@ use kr_client::{
     Consumer, ConsumerOptions, ErrorClass, GroupConsumer, GroupOptions, ReadPlan, RecordRef, StartAt,
 };
 use kr_ops::topic::partition_set::PartitionSet;
+use kr_records::console::Formatter;
 use kr_records::filter::Filter;
 use kr_records::format as record_format;
 use kr_records::log_position::{check_offset, may_be_time};
@@ -35,6 +36,7 @@ use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
+use crate::declaration::OwnProperties;
 use crate::inputs::record_options::partitioner::PartitionerArg;
 use crate::inputs::record_options::schemas::{HEADING, RecordSchemaArgs};
 use crate::inputs::record_options::window::{self, Until, Window};
@@ -43,18 +45,26 @@ use crate::inputs::selection::topics::TopicSelection;
 use partitions::{PartitionSelection, SizedTopic};
 use run::{EndReason, Run};
 
+declare!(
+    "consume" | "tail" | "topic consume",
+    selects: Cluster,
+    needs: [Records],
+    rights: [ReadGroup if group, ReadGroup if share, ReadTopic]
+);
+
 /// Number of records that `kr tail` prints first.
 const TAIL: usize = 10;
 
 /// Arguments of `kr consume` and `kr tail`.
 #[derive(Debug, Default, Args)]
 #[command(after_help = AFTER_HELP, after_long_help = after_long_help())]
+#[command(add = OwnProperties(&Formatter::PROPERTIES))]
 pub struct ConsumeArgs {
     /// Topics to read
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     pub(super) names: Vec<String>,
     /// Same as TOPIC
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true)]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true, add = Names::TOPICS)]
     pub(super) topics: Vec<String>,
     /// Treat names as regular expressions that match whole names; topics created later are not included
     #[arg(long)]
@@ -66,6 +76,7 @@ pub struct ConsumeArgs {
     ///
     /// A time is a date, RFC 3339, a duration before now (-1h), or @ and the seconds or milliseconds since 1970.
     #[arg(short = 'o', long = "offset", alias = "from", value_name = "POSITION", allow_hyphen_values = true)]
+    #[arg(add = Names::Words(&["start", "end"]))]
     pub(super) offset: Option<String>,
     /// Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, conflicts_with = "group")]
@@ -86,16 +97,16 @@ pub struct ConsumeArgs {
     #[arg(short = 'F', long)]
     pub(super) follow: bool,
     /// Join this consumer group and start at its committed offsets
-    #[arg(short = 'g', long, value_name = "GROUP")]
+    #[arg(short = 'g', long, value_name = "GROUP", add = Names::GROUPS)]
     pub(super) group: Option<String>,
     /// Commit the offsets of printed records
     #[arg(long, requires = "group")]
     pub(super) commit: bool,
     /// Join as a static member with this group.instance.id, which keeps its partitions during a short absence
-    #[arg(long, value_name = "ID", requires = "group")]
+    #[arg(long, value_name = "ID", requires = "group", add = Names::FreeText)]
     pub(super) instance_id: Option<String>,
     /// Join this share group, which gives each record to one of its members
-    #[arg(long, value_name = "GROUP", conflicts_with_all = NOT_SHARED)]
+    #[arg(long, value_name = "GROUP", conflicts_with_all = NOT_SHARED, add = Names::GROUPS)]
     pub(super) share: Option<String>,
     /// Acknowledgement of printed records in a share group
     #[arg(long, value_enum, value_name = "TYPE", default_value_t, requires = "share")]
@@ -104,7 +115,7 @@ pub struct ConsumeArgs {
     #[arg(long = "where", value_name = "EXPR")]
     pub(super) condition: Option<String>,
     /// Only print records with this key; reads only the partition of the key, unless keys have a schema
-    #[arg(long, value_name = "KEY", allow_negative_numbers = true)]
+    #[arg(long, value_name = "KEY", allow_negative_numbers = true, add = Names::FreeText)]
     pub(super) key: Option<String>,
     /// Partitioner of the producer that wrote the --key; random searches all partitions
     #[arg(long, value_enum, value_name = "NAME", default_value_t, requires = "key")]
@@ -137,7 +148,7 @@ pub struct ConsumeArgs {
     #[arg(long)]
     pub(super) uncommitted: bool,
     /// Read from replicas in this rack if possible
-    #[arg(long, value_name = "RACK")]
+    #[arg(long, value_name = "RACK", add = Names::FreeText)]
     pub(super) rack: Option<String>,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]

@@ -3,10 +3,13 @@
 use crate::commands::prelude::*;
 use crate::config::Store;
 
+declare!("context use" | "context current", selects: ConfigFile, needs: [], rights: []);
+
 /// Arguments of `kr context use`.
 #[derive(Debug, Args)]
 pub struct UseArgs {
     /// Name of the context
+    #[arg(add = Names::Contexts, add = Dash::PipedNames)]
     name: String,
 }
 

@@ -20,6 +20,8 @@ use tokio::task::JoinSet;
 use super::tunnel_advice::{self, Advertised};
 use crate::commands::prelude::*;
 
+declare!("context doctor", selects: Cluster, needs: [], rights: []);
+
 /// Number of days before the expiry of a certificate at which it is reported.
 const EXPIRY_DAYS: i64 = 14;
 
@@ -36,6 +38,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct DoctorArgs {
     /// Name of the context [default: the current one]
+    #[arg(add = Names::Contexts, add = Dash::PipedNames)]
     name: Option<String>,
 }
 

@@ -20,6 +20,8 @@ use crate::config::store::{EXPECTATION_KEYS, is_connect_property};
 use crate::config::{Color, Store};
 use crate::error::unanswered;
 
+declare!("context add" | "context edit", selects: ConfigFile, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr context add prod -b kafka-1:9093,kafka-2:9093 -X security.protocol=SSL -X ssl.ca.location=/etc/ca.pem
@@ -37,7 +39,7 @@ pub struct SafetyArgs {
     #[arg(long, num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     read_only: Option<bool>,
     /// Require the name of the target to be typed before these operations, such as topic.delete, topic or *
-    #[arg(long, value_name = "OPERATION", value_delimiter = ',')]
+    #[arg(long, value_name = "OPERATION", value_delimiter = ',', add = Names::Operations)]
     protect: Vec<String>,
     /// Confirm changes with yes, or by typing the name of the target
     #[arg(long, value_parser = ["ask", "type-name"])]
@@ -49,7 +51,7 @@ pub struct SafetyArgs {
     #[arg(long, num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     tui_deletes: Option<bool>,
     /// Refuse changes if the brokers belong to a cluster with another id
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", add = Names::FreeText)]
     expect_cluster_id: Option<String>,
     /// Color of the context in prompts and in `kr tui`
     #[arg(long, value_enum)]
@@ -67,6 +69,7 @@ pub struct SafetyArgs {
 #[command(after_help = EXAMPLES)]
 pub struct AddArgs {
     /// Name of the new context
+    #[arg(add = Names::FreeText, add = Dash::PipedNames)]
     name: String,
     #[command(flatten)]
     safety: SafetyArgs,
@@ -82,13 +85,14 @@ pub struct AddArgs {
 #[command(after_help = EXAMPLES)]
 pub struct EditArgs {
     /// Name of the context
+    #[arg(add = Names::Contexts, add = Dash::PipedNames)]
     name: String,
     #[command(flatten)]
     safety: SafetyArgs,
     #[command(flatten)]
     expectations: ExpectationArgs,
     /// Remove a property or key, such as sasl.username, protected or color
-    #[arg(long, value_name = "KEY", value_delimiter = ',')]
+    #[arg(long, value_name = "KEY", value_delimiter = ',', add = Names::ClientProperties)]
     unset: Vec<String>,
 }
 

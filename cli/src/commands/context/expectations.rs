@@ -7,17 +7,20 @@ use kr_health::Data;
 use kr_text::duration::{duration_value, parse_with_unit};
 use toml_edit::{Array, InlineTable, Item, TableLike, value};
 
+use crate::declaration::Names;
+
 /// Expectations of a context. They add to those that it has.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub struct ExpectationArgs {
     /// Report no problems of these groups; * stands for any text
-    #[arg(long, value_name = "PATTERN")]
+    #[arg(long, value_name = "PATTERN", add = Names::GROUPS)]
     ignore_group: Vec<String>,
     /// Report no problems of these topics; * stands for any text
-    #[arg(long, value_name = "PATTERN")]
+    #[arg(long, value_name = "PATTERN", add = Names::TOPICS)]
     ignore_topic: Vec<String>,
     /// Age that the unread records of these groups may have, such as billing=5m or '*=1h'
     #[arg(long, value_name = "PATTERN=DURATION", value_parser = parse_limit)]
+    #[arg(add = Names::Pairs(&Names::GROUPS))]
     max_lag: Vec<(String, Duration)>,
     /// Do not fail the diagnosis if the cluster denies this data
     #[arg(long, value_name = "DATA", value_delimiter = ',', value_parser = Data::DENIABLE.map(Data::name))]

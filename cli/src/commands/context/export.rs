@@ -8,6 +8,8 @@ use crate::commands::prelude::*;
 use crate::config::export::{ExportFormat, write};
 use crate::config::secrets;
 
+declare!("context export", selects: ConfigFile, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr context export prod --as java --out client.properties
@@ -18,6 +20,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ExportArgs {
     /// Name of the context [default: the current one]
+    #[arg(add = Names::Contexts, add = Dash::PipedNames)]
     name: Option<String>,
     /// Client that the file is for
     #[arg(long = "as", value_enum, value_name = "FORMAT")]

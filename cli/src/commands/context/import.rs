@@ -9,6 +9,8 @@ use crate::commands::prelude::*;
 use crate::config::Store;
 use crate::config::import::{self, ImportFormat, ImportedContext, SecretDestination};
 
+declare!("context import", selects: ConfigFile, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr context import java /etc/kafka/client.properties --name prod
@@ -25,7 +27,7 @@ pub struct ImportArgs {
     /// File to import
     file: PathBuf,
     /// Name of the new context, if the file describes one cluster [default: the name in the file, or the file name]
-    #[arg(long)]
+    #[arg(long, add = Names::FreeText)]
     name: Option<String>,
     /// Copy each secret to a file in this directory, instead of referring to FILE
     #[arg(long, value_name = "DIR")]

@@ -2,6 +2,8 @@
 
 use crate::commands::prelude::*;
 
+declare!("context list", selects: ConfigFile, needs: [], rights: []);
+
 #[derive(Debug, Serialize, JsonSchema)]
 struct ContextRow {
     name: String,

@@ -7,11 +7,13 @@ use crate::commands::prelude::*;
 use crate::config::Store;
 use crate::error::unanswered;
 
+declare!("context remove", selects: ConfigFile, needs: [], rights: []);
+
 /// Arguments of `kr context remove`.
 #[derive(Debug, Args)]
 pub struct RemoveArgs {
     /// Names of the contexts
-    #[arg(required = true)]
+    #[arg(required = true, add = Names::Contexts, add = Dash::PipedNames)]
     names: Vec<String>,
     #[command(flatten)]
     confirm: ConfirmArgs,

@@ -3,12 +3,16 @@
 use crate::commands::prelude::*;
 use crate::config::Store;
 
+declare!("context rename", selects: ConfigFile, needs: [], rights: []);
+
 /// Arguments of `kr context rename`.
 #[derive(Debug, Args)]
 pub struct RenameArgs {
     /// Current name
+    #[arg(add = Names::Contexts, add = Dash::AsTyped)]
     from: String,
     /// New name
+    #[arg(add = Names::FreeText)]
     to: String,
 }
 

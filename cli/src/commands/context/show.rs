@@ -8,10 +8,13 @@ use kr_text::duration::{duration_value, parse_duration, show_duration};
 use crate::commands::prelude::*;
 use crate::config::{ContextEntry, secrets};
 
+declare!("context show", selects: ConfigFile, needs: [], rights: []);
+
 /// Arguments of `kr context show`.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
     /// Name of the context [default: the current one]
+    #[arg(add = Names::Contexts, add = Dash::PipedNames)]
     name: Option<String>,
 }
 

@@ -5,6 +5,8 @@ use crate::commands::prelude::*;
 use crate::config::project;
 use crate::error::unanswered;
 
+declare!("context trust", selects: ConfigFile, needs: [], rights: []);
+
 /// Arguments of `kr context trust`.
 #[derive(Debug, Args)]
 pub struct TrustArgs {

@@ -9,6 +9,8 @@ use crate::context::warnings::note_unknown_registrations;
 use crate::output::hint::MIGRATION_HINT;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
 
+declare!("controller list", selects: Cluster, needs: [], rights: []);
+
 #[derive(Debug, Serialize, JsonSchema)]
 struct ControllerRow {
     id: i32,

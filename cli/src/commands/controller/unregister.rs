@@ -8,6 +8,8 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
+declare!("controller unregister", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr controller unregister 3003 --dry-run
@@ -22,7 +24,7 @@ const BEFORE_4_4: &str =
 #[command(after_help = EXAMPLES)]
 pub struct UnregisterArgs {
     /// Controller id
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::NODES, add = Dash::PipedNames)]
     controller: i32,
     #[command(flatten)]
     change: ChangeArgs,

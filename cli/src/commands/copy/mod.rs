@@ -22,6 +22,8 @@ use crate::context::cluster_identity::cluster_identity;
 use crate::inputs::record_options::compression::Compression;
 use crate::inputs::selection::topics::TopicSelection;
 
+declare!("copy", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr copy orders payments --from old --to new --verify --yes
@@ -41,9 +43,11 @@ pub struct CopyArgs {
     topics: TopicSelection,
     /// Cluster to read: a context, or HOST:PORT of a broker [default: the selected cluster]
     #[arg(long, value_name = "CONTEXT", help_heading = SIDES)]
+    #[arg(add = Names::Contexts)]
     from: Option<String>,
     /// Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
     #[arg(long, value_name = "CONTEXT", help_heading = SIDES)]
+    #[arg(add = Names::Contexts)]
     to: Option<String>,
     /// Read this archive, by default with all its topics; - is standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "tail"], help_heading = SIDES)]
@@ -56,12 +60,14 @@ pub struct CopyArgs {
     previous: Option<PathBuf>,
     /// Name of the target topic; {topic} stands for the name of the source
     #[arg(long = "as", value_name = "NAME", help_heading = SIDES)]
+    #[arg(add = Names::FreeText)]
     name: Option<String>,
     /// Replicas per partition of new topics [default: as in the source, at most one per broker]
     #[arg(short = 'r', long, value_name = "N", value_parser = clap::value_parser!(i16).range(1..), help_heading = SIDES)]
     replication_factor: Option<i16>,
     /// Give new topics this config instead of the source's; may be repeated
     #[arg(short = 'C', long = "config-entry", value_name = "KEY=VALUE", value_parser = topic_config, help_heading = SIDES)]
+    #[arg(add = Names::Pairs(&Names::TopicConfigs))]
     configs: Vec<(String, String)>,
     /// Also copy to topics that have other records
     #[arg(long, help_heading = SIDES)]
@@ -77,15 +83,18 @@ pub struct CopyArgs {
     salvage: bool,
     /// Leave out these topics; * matches any text; may be repeated
     #[arg(long = "exclude", value_name = "TOPIC", help_heading = SELECTION)]
+    #[arg(add = Names::TOPICS)]
     excluded_topics: Vec<String>,
     /// Neither copy nor compare these configs; * matches any text; may be repeated
     #[arg(long = "exclude-config", value_name = "KEY", help_heading = SELECTION)]
+    #[arg(add = Names::TopicConfigs)]
     excluded_configs: Vec<String>,
     /// Only copy these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", help_heading = SELECTION)]
     partitions: Vec<PartitionSet>,
     /// Position to start at: an offset, -N for the last N of each partition, a TIME such as -1h, or FROM:UNTIL
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, help_heading = SELECTION)]
+    #[arg(add = Names::Words(&["start", "end"]))]
     offset: Option<String>,
     /// Position to stop at: an offset or a TIME; the record there is not copied [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, help_heading = SELECTION)]
@@ -98,6 +107,7 @@ pub struct CopyArgs {
     condition: Option<String>,
     /// Only copy the offsets of this group; may be repeated [default: all groups, but none within one cluster]
     #[arg(short = 'g', long = "group", value_name = "GROUP", help_heading = SELECTION)]
+    #[arg(add = Names::GROUPS)]
     groups: Vec<String>,
     /// Copy the offsets of all groups, also within one cluster
     #[arg(long, conflicts_with = "groups", help_heading = SELECTION)]

@@ -17,6 +17,8 @@ use self::log_file::FileKind;
 use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::RecordSchemaArgs;
 
+declare!("decode", selects: Cluster, needs: [], rights: [ReadTopic]);
+
 /// Heading of the options that only files take.
 const FILES: &str = "Files";
 
@@ -28,12 +30,15 @@ pub struct DecodeArgs {
     ///
     /// __cluster_metadata is read from the active controller and needs the permission CLUSTER_ACTION on the cluster.
     #[arg(value_name = "TOPIC|FILE", required = true)]
+    #[arg(add = Names::AnyOf(&[Names::Words(&kr_records::decode::TOPICS), Names::Paths]))]
+    #[arg(add = Dash::AsTyped)]
     sources: Vec<String>,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     pub(super) partitions: Vec<PartitionSet>,
     /// Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     #[arg(short = 'o', long = "offset", value_name = "POSITION", allow_hyphen_values = true)]
+    #[arg(add = Names::Words(&["start", "end"]))]
     pub(super) offset: Option<String>,
     /// Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
@@ -61,6 +66,7 @@ pub struct DecodeArgs {
     condition: Option<String>,
     /// Topic of files that were copied out of their directory
     #[arg(long, value_name = "TOPIC", help_heading = FILES)]
+    #[arg(add = Names::TOPICS)]
     topic: Option<String>,
     #[command(flatten)]
     schemas: RecordSchemaArgs,

@@ -12,6 +12,8 @@ use super::clusters::{WhichArgs, existing};
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
+declare!("dev acls", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr dev acls
@@ -29,7 +31,7 @@ pub struct AclsArgs {
     name: WhichArgs,
 
     /// Only show the ACLs of this principal, NAME or User:NAME; may be repeated
-    #[arg(long = "principal", value_name = "PRINCIPAL")]
+    #[arg(long = "principal", value_name = "PRINCIPAL", add = Names::DevUsers)]
     principals: Vec<String>,
 
     /// Only allow what was seen: no prefixes for generated names, and nothing that Kafka Streams needs later

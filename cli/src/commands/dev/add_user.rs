@@ -8,6 +8,8 @@ use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running}
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::up_error;
 
+declare!("dev add-user", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr dev add-user billing
@@ -21,7 +23,7 @@ pub struct AddUserArgs {
     name: WhichArgs,
 
     /// Name of the user; CN=NAME gives a certificate the principal User:CN=NAME, as in Strimzi
-    #[arg(value_name = "USER")]
+    #[arg(value_name = "USER", add = Names::DevUsers, add = Dash::AsTyped)]
     user: String,
 }
 

@@ -24,7 +24,7 @@ pub(super) struct ChaosArgs {
 
     /// Only inject these kinds of faults; `reject` fails a write with an error that clients do not retry [default: all
     /// but reject]
-    #[arg(long, value_name = "KINDS", value_delimiter = ',', requires = "chaos")]
+    #[arg(long, value_name = "KINDS", value_delimiter = ',', requires = "chaos", add = Names::ChaosFaults)]
     #[arg(value_parser = PossibleValuesParser::new(ChaosKind::of_cluster().map(ChaosKind::name).chain([ALL, NONE])))]
     faults: Vec<String>,
 

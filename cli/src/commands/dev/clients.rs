@@ -13,6 +13,8 @@ use super::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 use crate::output::severity::FailOnWarningArgs;
 
+declare!("dev clients", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr dev clients
@@ -36,7 +38,7 @@ pub struct ClientsArgs {
 
     /// Leave out a finding, or `all`, of every client or of those with this client id, in which `*` is any text; may be
     /// repeated
-    #[arg(long, value_name = "FINDING[:CLIENT]")]
+    #[arg(long, value_name = "FINDING[:CLIENT]", add = Names::ClientFindings)]
     ignore: Vec<IgnoredFinding>,
 
     /// Afterwards, forget all findings, counts and disconnected clients

@@ -19,7 +19,7 @@ pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
 #[derive(Clone, Debug, Default, Args)]
 pub struct NameArgs {
     /// Name of the cluster [default: $KR_DEV_NAME, or dev]
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", add = Names::DevClusters)]
     pub(super) name: Option<String>,
 }
 
@@ -41,7 +41,7 @@ impl NameArgs {
 #[derive(Clone, Debug, Args)]
 pub struct WhichArgs {
     /// Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", add = Names::DevClusters)]
     name: Option<String>,
 }
 

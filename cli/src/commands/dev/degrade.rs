@@ -10,6 +10,8 @@ use super::process::{self, ForArgs, TARGET_HELP};
 use super::status::show_end;
 use crate::commands::prelude::*;
 
+declare!("dev slow" | "dev fill-disk" | "dev fail-disk", selects: DevCluster, needs: [], rights: []);
+
 const SLOW_EXAMPLES: &str = "Examples:
   kr dev slow @follower:orders-0 --delay 50ms
   kr dev slow @rack:a --to @rack:b --delay 20ms
@@ -27,10 +29,11 @@ const DELAY_MAX: Duration = Duration::from_secs(3600);
 #[command(after_help = SLOW_EXAMPLES)]
 pub struct SlowArgs {
     #[arg(required = true, value_name = "TARGET", help = TARGET_HELP)]
+    #[arg(add = Names::DEV_TARGETS, add = Dash::PipedNames)]
     targets: Vec<String>,
 
     /// Only delay the links to these nodes [default: all]
-    #[arg(long, value_name = "TARGET")]
+    #[arg(long, value_name = "TARGET", add = Names::DEV_TARGETS)]
     to: Vec<String>,
 
     /// Delay in each direction
@@ -57,6 +60,7 @@ fn parse_delay(text: &str) -> Result<Duration, String> {
 #[command(after_help = DISK_EXAMPLES)]
 pub struct DiskArgs {
     #[arg(required = true, value_name = "TARGET", help = TARGET_HELP)]
+    #[arg(add = Names::DEV_TARGETS, add = Dash::PipedNames)]
     targets: Vec<String>,
 
     /// Only affect this log directory, counted from 1; the first one has the metadata log [default: all]

@@ -11,6 +11,8 @@ use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
 use crate::context::dev_clusters::root;
 
+declare!("dev down", selects: DevCluster, needs: [], rights: []);
+
 /// Maximum time for the cluster process to exit after its final message.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 

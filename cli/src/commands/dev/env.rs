@@ -9,6 +9,8 @@ use super::clusters::{NAME_VARIABLE, WhichArgs, existing};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::up_error;
 
+declare!("dev env", selects: DevCluster, needs: [], rights: []);
+
 /// Variable with options for the JVM of Kafka's tools.
 const JAVA_OPTIONS: &str = "KAFKA_OPTS";
 
@@ -19,7 +21,7 @@ pub struct EnvArgs {
     name: WhichArgs,
 
     /// Print the files and credentials of this user of a secured cluster [default: admin]
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", add = Names::DevUsers)]
     user: Option<String>,
 }
 

@@ -8,6 +8,8 @@ use super::clusters::{WhichArgs, existing};
 use super::transfer::with_progress;
 use crate::commands::prelude::*;
 
+declare!("dev export", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr dev export --to compose

@@ -16,6 +16,8 @@ use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{remove_leftovers, root};
 
+declare!("dev import", selects: ConfigFile, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr dev import -d --name incident broker-1/data broker-2/data broker-3/data
@@ -51,7 +53,7 @@ pub struct ImportArgs {
     profile: Option<ProfileArg>,
 
     /// Set a Kafka property on every node, as in the server.properties of the original; may be repeated
-    #[arg(long = "set", value_name = "KEY=VALUE")]
+    #[arg(long = "set", value_name = "KEY=VALUE", add = Names::Pairs(&Names::BrokerConfigs))]
     set: Vec<Property>,
 
     #[command(flatten)]

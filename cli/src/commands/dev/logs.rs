@@ -11,6 +11,8 @@ use crate::inputs::selection::brokers::BrokerSet;
 use crate::output::escape::escape;
 use crate::output::hint::Target;
 
+declare!("dev logs", selects: DevCluster, needs: [], rights: []);
+
 /// Interval between checks for new lines.
 const POLL: Duration = Duration::from_millis(100);
 
@@ -21,7 +23,7 @@ const BEFORE_REMEDY: &str = ": kr acl ";
 #[derive(Debug, Args)]
 pub struct LogsArgs {
     /// Only show the logs of these nodes: 1, 1-3 or 1,3 [default: all]
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", add = Names::DevNodes, add = Dash::PipedNames)]
     nodes: Vec<BrokerSet>,
 
     #[command(flatten)]

@@ -57,6 +57,8 @@ use process::{FaultArgs, NodesArgs};
 
 pub use global_options::{unused_options, warn_of_unused_options};
 
+declare!("dev supervise", selects: DevCluster, needs: [], rights: []);
+
 /// Verbs of `kr dev`.
 #[derive(Debug, Subcommand)]
 pub enum DevCommand {

@@ -10,6 +10,13 @@ use crate::args::ConfirmArgs;
 use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
 
+declare!(
+    "dev node add" | "dev node remove" | "dev node replace-disk",
+    selects: DevCluster,
+    needs: [],
+    rights: []
+);
+
 const ADD_EXAMPLES: &str = "\
 Examples:
   kr dev node add
@@ -67,10 +74,11 @@ pub struct AddNodeArgs {
 
     /// Id of the node [default: the next one; from 101 for a controller]
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(i32).range(0..))]
+    #[arg(add = Names::FreeText)]
     id: Option<i32>,
 
     /// Rack of a broker [default: the rack with the fewest brokers]
-    #[arg(long, value_name = "RACK")]
+    #[arg(long, value_name = "RACK", add = Names::DevRacks)]
     rack: Option<String>,
 
     /// Port of the broker, or of a node that is only a controller; 0 selects any [default: the next free one]
@@ -78,7 +86,7 @@ pub struct AddNodeArgs {
     port: Option<u16>,
 
     /// Set a Kafka property on this node; may be repeated
-    #[arg(long = "set", value_name = "KEY=VALUE")]
+    #[arg(long = "set", value_name = "KEY=VALUE", add = Names::Pairs(&Names::BrokerConfigs))]
     set: Vec<Property>,
 }
 
@@ -97,7 +105,7 @@ enum RoleArg {
 #[derive(Debug, Args)]
 pub struct RemoveNodeArgs {
     /// Id of the node
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", add = Names::DevNodes, add = Dash::PipedNames)]
     node: i32,
 
     #[command(flatten)]
@@ -108,7 +116,7 @@ pub struct RemoveNodeArgs {
 #[derive(Debug, Args)]
 pub struct ReplaceDiskArgs {
     /// Id of the node
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", add = Names::DevNodes, add = Dash::PipedNames)]
     node: i32,
 
     #[command(flatten)]

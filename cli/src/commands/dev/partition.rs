@@ -6,6 +6,8 @@ use super::clusters::{WhichArgs, remote_error, running};
 use super::process::{self, ForArgs, WaitArgs};
 use crate::commands::prelude::*;
 
+declare!("dev partition" | "dev heal", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr dev partition 3
   kr dev partition 1,2 3
@@ -18,7 +20,7 @@ const EXAMPLES: &str = "Examples:
 pub struct PartitionArgs {
     /// Nodes that can still reach each other, separated by commas, such as 1,2 or @leader:orders-0. A single group is
     /// cut off from all other nodes
-    #[arg(required = true, value_name = "GROUP")]
+    #[arg(required = true, value_name = "GROUP", add = Names::DEV_TARGETS, add = Dash::AsTyped)]
     groups: Vec<String>,
 
     #[command(flatten)]

@@ -12,6 +12,13 @@ use super::status::{offline_partitions, show_end, warn_of_offline_partitions};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
+declare!(
+    "dev kill" | "dev stop" | "dev power-off" | "dev start" | "dev pause" | "dev resume",
+    selects: DevCluster,
+    needs: [],
+    rights: []
+);
+
 /// Help of an argument that takes targets.
 pub(super) const TARGET_HELP: &str = "Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, \
     @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK";
@@ -30,6 +37,7 @@ pub struct FaultArgs {
 #[derive(Debug, Args)]
 pub struct NodesArgs {
     #[arg(required = true, value_name = "TARGET", help = TARGET_HELP)]
+    #[arg(add = Names::DEV_TARGETS, add = Dash::PipedNames)]
     targets: Vec<String>,
 
     #[command(flatten)]

@@ -5,6 +5,8 @@ use kr_devcluster::{RebalancedGroup, RemoteError};
 use super::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
+declare!("dev rebalance", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr dev rebalance billing
   kr dev rebalance --all
@@ -16,6 +18,7 @@ const EXAMPLES: &str = "Examples:
 pub struct RebalanceArgs {
     /// Groups of any protocol
     #[arg(required_unless_present = "all", value_name = "GROUP")]
+    #[arg(add = Names::GROUPS, add = Dash::PipedNames)]
     groups: Vec<String>,
 
     /// Rebalance all groups that have members

@@ -8,6 +8,10 @@ use kr_devcluster::{Cluster, GroupAction, kill_command, run_id};
 use rustix::process::Signal;
 use tokio::process::Child;
 
+use crate::declaration::declare;
+
+declare!("dev restart", selects: DevCluster, needs: [], rights: []);
+
 /// Kills the command. Returns its status if it had ended by itself before, in which case it must not start again.
 pub(super) async fn kill(child: &mut Child, cluster: &Cluster) -> io::Result<Option<ExitStatus>> {
     if let (None, Some(pid)) = (child.try_wait()?, child.id()) {

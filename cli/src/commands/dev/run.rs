@@ -26,8 +26,11 @@ use super::set_option::warn_of_visible_secrets;
 use super::shape_args::ShapeArgs;
 use crate::config::forget_dev_context;
 use crate::context::Context;
+use crate::declaration::{Names, declare};
 use crate::error::{CliError, Exit, report};
 use crate::process::signals::{CommandSignals, Received};
+
+declare!("dev run", selects: ConfigFile, needs: [], rights: []);
 
 /// Exit code if the command exists but cannot be executed, as in a shell.
 const NOT_EXECUTABLE: Exit = Exit(126);
@@ -46,7 +49,7 @@ pub struct RunArgs {
     files: FileArgs,
 
     /// Give the command the credentials of this user [default: admin]
-    #[arg(long, value_name = "NAME", requires = "users")]
+    #[arg(long, value_name = "NAME", requires = "users", add = Names::DevUsers)]
     user: Option<String>,
 
     #[command(flatten)]
@@ -54,6 +57,7 @@ pub struct RunArgs {
 
     /// Command with its arguments
     #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true, value_name = "COMMAND")]
+    #[arg(add = Names::FreeText)]
     command: Vec<OsString>,
 }
 

@@ -17,10 +17,12 @@ const PARTITIONS_MAX: usize = 10_000;
 pub struct SelectorArgs {
     /// APIs, such as Produce or Fetch,ListOffsets [default: all]
     #[arg(long = "api", value_name = "API", value_delimiter = ',', value_parser = parse_api, help_heading = HEADING)]
+    #[arg(add = Names::Apis)]
     apis: Vec<Api>,
 
     /// Topic in the request; in this and the other names, * stands for any text
     #[arg(long = "topic", value_name = "TOPIC", value_delimiter = ',', value_parser = parse_name, help_heading = HEADING)]
+    #[arg(add = Names::TOPICS)]
     topics: Vec<String>,
 
     /// Partitions in the request, such as 0 or 0,2-4
@@ -29,22 +31,27 @@ pub struct SelectorArgs {
 
     /// Group in the request; Fetch requests name none
     #[arg(long = "group", value_name = "GROUP", value_parser = parse_name, help_heading = HEADING)]
+    #[arg(add = Names::GROUPS)]
     groups: Vec<String>,
 
     /// Transactional id in the request
     #[arg(long = "transactional-id", value_name = "ID", value_parser = parse_name, help_heading = HEADING)]
+    #[arg(add = Names::TRANSACTIONS)]
     transactional_ids: Vec<String>,
 
     /// Client id of the sender
     #[arg(long = "client-id", value_name = "ID", help_heading = HEADING)]
+    #[arg(add = Names::CLIENT_IDS)]
     client_ids: Vec<String>,
 
     /// User that has logged in; ANONYMOUS on a cluster without logins
     #[arg(long = "user", value_name = "NAME", value_parser = parse_name, help_heading = HEADING)]
+    #[arg(add = Names::DevUsers)]
     users: Vec<String>,
 
     /// Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
     #[arg(long = "node", value_name = "TARGET", help_heading = HEADING)]
+    #[arg(add = Names::DEV_TARGETS)]
     nodes: Vec<String>,
 
     /// Senders: applications, commands of kr, or the cluster's own nodes [default: client]
@@ -54,7 +61,7 @@ pub struct SelectorArgs {
     /// Requests to the schema registry instead of the nodes: all, or by method and path, such as
     /// --schema-registry='GET /schemas/*'
     #[arg(long = "schema-registry", value_name = "REQUEST", value_parser = parse_request, help_heading = HEADING)]
-    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "*")]
+    #[arg(num_args = 0..=1, require_equals = true, default_missing_value = "*", add = Names::FreeText)]
     registry_requests: Vec<String>,
 }
 

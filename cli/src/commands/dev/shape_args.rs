@@ -36,15 +36,16 @@ pub struct ShapeArgs {
     pub roles: Option<RolesArg>,
 
     /// Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
-    #[arg(long, value_name = "IDS")]
+    #[arg(long, value_name = "IDS", add = Names::FreeText)]
     pub node_ids: Option<BrokerSet>,
 
     /// Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
-    #[arg(long, value_name = "IDS")]
+    #[arg(long, value_name = "IDS", add = Names::FreeText)]
     pub controller_ids: Option<BrokerSet>,
 
     /// Id of a new cluster [default: a random one]
     #[arg(long, value_name = "ID", value_parser = parse_cluster_id, allow_hyphen_values = true, conflicts_with = "snapshot")]
+    #[arg(add = Names::FreeText)]
     pub cluster_id: Option<String>,
 
     /// Kind of metadata quorum of a new cluster [default: static]
@@ -54,14 +55,16 @@ pub struct ShapeArgs {
     /// Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default:
     /// the latest]
     #[arg(long, value_name = "VERSION", value_parser = |text: &str| parse_feature_level(METADATA_VERSION, text))]
+    #[arg(add = Names::MetadataVersions)]
     pub metadata_version: Option<i16>,
 
     /// Level of a feature in a new cluster, such as group.version=0; may be repeated
     #[arg(long = "feature", value_name = "NAME=LEVEL", value_parser = feature_level)]
+    #[arg(add = Names::Pairs(&Names::Features))]
     pub features: Vec<(String, i16)>,
 
     /// Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
-    #[arg(long, value_name = "SNAPSHOT")]
+    #[arg(long, value_name = "SNAPSHOT", add = Names::DevSnapshots)]
     pub snapshot: Option<String>,
 
     /// Number of log directories of each broker [default: 1]
@@ -69,7 +72,7 @@ pub struct ShapeArgs {
     pub log_dirs: Option<u32>,
 
     /// Rack names, assigned to the brokers in turn
-    #[arg(long, value_name = "RACK,...", value_delimiter = ',')]
+    #[arg(long, value_name = "RACK,...", value_delimiter = ',', add = Names::FreeText)]
     pub racks: Vec<String>,
 
     /// Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address.
@@ -79,7 +82,7 @@ pub struct ShapeArgs {
 
     /// Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default:
     /// the address that the client connected to]
-    #[arg(long, value_name = "HOST[:PORT]")]
+    #[arg(long, value_name = "HOST[:PORT]", add = Names::FreeText)]
     pub advertise: Option<AdvertisedAddress>,
 
     /// Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
@@ -88,14 +91,14 @@ pub struct ShapeArgs {
 
     /// Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or
     /// file:PATH; may be repeated
-    #[arg(long = "set", value_name = "KEY=VALUE")]
+    #[arg(long = "set", value_name = "KEY=VALUE", add = Names::Pairs(&Names::BrokerConfigs))]
     pub set: Vec<Property>,
 
     #[command(flatten)]
     pub foreign: ForeignSettingsArgs,
 
     /// Create this topic if it does not exist; may be repeated
-    #[arg(long = "topic", value_name = "NAME[:PARTITIONS[:RF]]")]
+    #[arg(long = "topic", value_name = "NAME[:PARTITIONS[:RF]]", add = Names::FreeText)]
     pub topics: Vec<TopicSpec>,
 
     #[command(flatten)]

@@ -18,6 +18,9 @@ use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{cluster_directory, root};
 
+declare!("dev snapshot save" | "dev snapshot restore", selects: DevCluster, needs: [], rights: []);
+declare!("dev snapshot list" | "dev snapshot delete", selects: ConfigFile, needs: [], rights: []);
+
 /// Maximum time to look for groups with members before a snapshot.
 const GROUPS_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -67,7 +70,7 @@ pub enum SnapshotCommand {
 #[derive(Debug, Args)]
 pub struct OneSnapshotArgs {
     /// Name of the snapshot
-    #[arg(value_name = "SNAPSHOT")]
+    #[arg(value_name = "SNAPSHOT", add = Names::DevSnapshots, add = Dash::PipedNames)]
     snapshot: String,
 
     #[command(flatten)]
@@ -81,7 +84,7 @@ pub struct OneSnapshotArgs {
 #[derive(Debug, Args)]
 pub struct DeleteSnapshotArgs {
     /// Names of the snapshots
-    #[arg(value_name = "SNAPSHOT", required = true)]
+    #[arg(value_name = "SNAPSHOT", required = true, add = Names::DevSnapshots, add = Dash::PipedNames)]
     snapshots: Vec<String>,
 
     #[command(flatten)]

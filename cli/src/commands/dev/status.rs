@@ -8,6 +8,8 @@ use kr_text::duration::{show_duration, show_seconds};
 use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::commands::prelude::*;
 
+declare!("dev status", selects: DevCluster, needs: [], rights: []);
+
 /// Arguments of `kr dev status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {

@@ -13,6 +13,8 @@ use super::up::report_ready;
 use crate::commands::prelude::*;
 use crate::process::signals;
 
+declare!("dev trace", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr dev trace
@@ -34,6 +36,7 @@ pub struct TraceArgs {
 
     /// Do not show these APIs
     #[arg(long = "exclude-api", value_name = "API", value_delimiter = ',', value_parser = parse_api)]
+    #[arg(add = Names::Apis)]
     excluded_apis: Vec<Api>,
 
     /// Stop after N requests; exit with code 3 if the trace ends before

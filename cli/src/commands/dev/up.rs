@@ -23,6 +23,8 @@ use crate::config::register_dev_context;
 use crate::context::dev_clusters::{remove_leftovers, up_error};
 use crate::output::json;
 
+declare!("dev up", selects: DevCluster, needs: [], rights: []);
+
 /// Arguments of `kr dev up`.
 #[derive(Clone, Debug, Default, Args)]
 pub struct UpArgs {

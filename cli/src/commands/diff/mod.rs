@@ -10,6 +10,8 @@ use kr_ops::diff::{ClusterDifference, compare_clusters};
 
 use crate::commands::prelude::*;
 
+declare!("diff", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr diff cluster.yaml -c prod
@@ -23,9 +25,10 @@ Examples:
 pub struct DiffArgs {
     /// Cluster file or folder (- is standard input), or the first of two clusters: a context, or HOST:PORT of a broker
     #[arg(value_name = "FILE|CONTEXT")]
+    #[arg(add = Names::AnyOf(&[Names::Contexts, Names::Paths]), add = Dash::AsTyped)]
     left: String,
     /// Second cluster, or more files
-    #[arg(value_name = "OTHER")]
+    #[arg(value_name = "OTHER", add = Names::AnyOf(&[Names::Contexts, Names::Paths]), add = Dash::AsTyped)]
     others: Vec<String>,
     /// Only compare this part [default: everything that both clusters support]
     #[arg(long, value_parser = section_parser(), value_name = "SECTION", value_delimiter = ',')]

@@ -21,6 +21,8 @@ use crate::output::Format;
 use crate::output::metrics::{Metrics, lower_bound};
 use crate::output::rows::cause::CauseRow;
 
+declare!("doctor", selects: Cluster, needs: [Quorum, Records], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr doctor
   kr doctor --fail-on alarm
@@ -37,7 +39,7 @@ pub struct DoctorArgs {
     #[arg(long, value_parser = FailOn::parser(), value_name = "SEVERITY", default_value = "error")]
     fail_on: FailOn,
     /// Only run these checks
-    #[arg(long, value_name = "IDS", value_delimiter = ',')]
+    #[arg(long, value_name = "IDS", value_delimiter = ',', add = Names::DoctorChecks)]
     only: Vec<String>,
     /// List every finding, instead of each cause once
     #[arg(long, conflicts_with = "list")]

@@ -9,6 +9,8 @@ use crate::commands::prelude::*;
 use crate::inputs::cluster_files::{SectionArgs, first_names};
 use crate::output::json;
 
+declare!("export", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr export > cluster.yaml
@@ -25,10 +27,10 @@ pub struct ExportArgs {
     #[command(flatten)]
     sections: SectionArgs,
     /// Only export these topics and their ACLs; * stands for any text; may be repeated
-    #[arg(long = "topic", value_name = "PATTERN")]
+    #[arg(long = "topic", value_name = "PATTERN", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Only export these users with their ACLs and quotas; * stands for any text; may be repeated
-    #[arg(long = "user", value_name = "PATTERN")]
+    #[arg(long = "user", value_name = "PATTERN", add = Names::USERS)]
     users: Vec<String>,
     /// Include the internal topics of Kafka Streams, Kafka Connect and MirrorMaker, which --prune can then delete
     #[arg(long)]

@@ -14,15 +14,18 @@ use super::{feature_level, format_level, release};
 use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
 
+declare!("feature upgrade" | "feature downgrade", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 /// Which levels.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct LevelArgs {
     /// Use the levels of this release, such as 4.1
-    #[arg(long, value_name = "RELEASE", value_parser = release)]
+    #[arg(long, value_name = "RELEASE", value_parser = release, add = Names::Releases)]
     release: Option<i16>,
     /// Features with their new level; 0 disables a feature
     #[arg(value_name = "NAME=LEVEL", value_parser = feature_level)]
+    #[arg(add = Names::Pairs(&Names::Features), add = Dash::AsTyped)]
     features: Vec<(String, i16)>,
 }
 

@@ -8,11 +8,13 @@ use super::{format_level, release};
 use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
 
+declare!("feature check", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr feature check`.
 #[derive(Debug, Args)]
 pub struct CheckArgs {
     /// Release such as 4.1, or a metadata.version such as 4.0-IV1
-    #[arg(long = "to", value_name = "RELEASE", value_parser = release)]
+    #[arg(long = "to", value_name = "RELEASE", value_parser = release, add = Names::Releases)]
     release: i16,
 }
 

@@ -9,11 +9,13 @@ use kr_wire::ids::NodeId;
 use super::{format_level, level_name};
 use crate::commands::prelude::*;
 
+declare!("feature list", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr feature list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {
     /// Show the levels that this broker supports, instead of those that all nodes support
-    #[arg(long, alias = "node-id", value_name = "ID")]
+    #[arg(long, alias = "node-id", value_name = "ID", add = Names::NODES)]
     node: Option<i32>,
 }
 

@@ -5,11 +5,13 @@ use kr_kafka::features;
 use super::{feature_level, format_level, level_name, release};
 use crate::commands::prelude::*;
 
+declare!("feature mapping" | "feature deps", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr feature mapping`.
 #[derive(Debug, Args)]
 pub struct MappingArgs {
     /// Release such as 4.1 or 3.9.2, or a metadata.version such as 4.0-IV1
-    #[arg(value_name = "RELEASE", value_parser = release)]
+    #[arg(value_name = "RELEASE", value_parser = release, add = Names::Releases, add = Dash::AsTyped)]
     release: i16,
 }
 
@@ -18,6 +20,7 @@ pub struct MappingArgs {
 pub struct DepsArgs {
     /// Features and levels
     #[arg(value_name = "NAME=LEVEL", required = true, value_parser = feature_level)]
+    #[arg(add = Names::Pairs(&Names::Features), add = Dash::AsTyped)]
     features: Vec<(String, i16)>,
 }
 

@@ -8,6 +8,9 @@ use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::change::resource_configs::pairs::{edits, key_value};
 use crate::commands::prelude::*;
 
+declare!("group config get", selects: Cluster, needs: [], rights: []);
+declare!("group config set" | "group config unset", selects: Cluster, needs: [], rights: [AlterGroupConfigs]);
+
 /// Verbs of `kr group config`.
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
@@ -35,10 +38,10 @@ pub enum ConfigCommand {
 #[derive(Debug, Args)]
 pub struct GetArgs {
     /// Name of the group
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     group: String,
     /// Only show these configs
-    #[arg(value_name = "KEY")]
+    #[arg(value_name = "KEY", add = Names::GroupConfigs, add = Dash::AsTyped)]
     keys: Vec<String>,
 }
 
@@ -47,10 +50,11 @@ pub struct GetArgs {
 #[command(after_help = "Examples:\n  kr group config set billing consumer.session.timeout.ms=60000")]
 pub struct SetArgs {
     /// Name of the group
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     group: String,
     /// Configs to set
     #[arg(value_name = "KEY=VALUE", required = true)]
+    #[arg(add = Names::Pairs(&Names::GroupConfigs), add = Dash::AsTyped)]
     configs: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,
@@ -60,10 +64,10 @@ pub struct SetArgs {
 #[derive(Debug, Args)]
 pub struct UnsetArgs {
     /// Name of the group
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     group: String,
     /// Configs to remove
-    #[arg(value_name = "KEY", required = true)]
+    #[arg(value_name = "KEY", required = true, add = Names::GroupConfigs, add = Dash::AsTyped)]
     keys: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

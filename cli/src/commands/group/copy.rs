@@ -17,6 +17,8 @@ use super::reset::apply::{self, Words};
 use super::reset::offset_change::CloneRow;
 use crate::commands::prelude::*;
 
+declare!("group clone", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group clone billing billing-test
@@ -27,13 +29,14 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct CloneArgs {
     /// Group to copy offsets from
-    #[arg(value_name = "FROM")]
+    #[arg(value_name = "FROM", add = Names::GROUPS, add = Dash::AsTyped)]
     from: String,
     /// Group to copy offsets to; created if it does not exist
-    #[arg(value_name = "TO")]
+    #[arg(value_name = "TO", add = Names::GROUPS, add = Dash::AsTyped)]
     to: String,
     /// Only copy this topic, or some of its partitions; may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
+    #[arg(add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
     /// Wait up to this long for the members of the other group to leave
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]

@@ -14,6 +14,8 @@ use super::reset::offset_change::CreateRow;
 use super::reset::{check_position, positions_for_target};
 use crate::commands::prelude::*;
 
+declare!("group create", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group create billing --topic orders --to latest
@@ -25,14 +27,15 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct CreateArgs {
     /// Name of the group
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     name: String,
     /// Topic, or some of its partitions (orders:0,2-5); may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", required = true)]
-    #[arg(value_parser = topics::parse)]
+    #[arg(value_parser = topics::parse, add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
     /// Position to start at: earliest, latest, OFFSET, TIME, -DURATION
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
+    #[arg(add = Names::Words(&["earliest", "latest"]))]
     to: String,
     /// Type of the group that will use the offsets
     #[arg(long = "type", value_name = "TYPE", value_enum, default_value_t, ignore_case = true)]

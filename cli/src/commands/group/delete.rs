@@ -13,6 +13,8 @@ use kr_text::duration::parse_duration;
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 
+declare!("group delete", selects: Cluster, needs: [], rights: [DeleteGroup]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group delete billing-old --dry-run

@@ -22,11 +22,14 @@ use serde::Serialize;
 use super::select::GroupSelection;
 use crate::context::Context;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
+use crate::declaration::declare;
 use crate::error::{CliError, Exit};
 use crate::output::rows::cause::write_headline;
 use crate::output::rows::lag::LagFields;
 use crate::output::schemas::published;
 use crate::output::{Item, Page};
+
+declare!("group explain", selects: Cluster, needs: [Quorum, Records], rights: []);
 
 const EXAMPLES: &str = "\
 Examples:

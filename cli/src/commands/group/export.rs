@@ -14,6 +14,8 @@ use crate::commands::prelude::*;
 use crate::output::Format;
 use crate::output::escape::escape;
 
+declare!("group export" | "offset export", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr offset export billing > offsets.csv
@@ -28,6 +30,7 @@ pub struct ExportArgs {
     pick: GroupSelection,
     /// Only export this topic, or some of its partitions; may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
+    #[arg(add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
     /// Write CSV as Kafka's own tools do (the default)
     #[arg(long, conflicts_with = "json")]

@@ -10,6 +10,8 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 use crate::inputs::selection::topics::TopicSelection;
 
+declare!("group internal-topics delete", selects: Cluster, needs: [], rights: [DescribeGroup, DeleteTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group internal-topics delete word-count --dry-run
@@ -34,7 +36,7 @@ pub struct DeleteArgs {
     #[command(flatten)]
     names: GroupNames,
     /// Only delete this topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", value_delimiter = ',')]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", value_delimiter = ',', add = Names::TOPICS)]
     topics: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -22,6 +22,8 @@ use crate::inputs::selection::topics::TopicSelection;
 use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
 use crate::output::rows::lag::{LagFields, lag_cell};
 
+declare!("group lag", selects: Cluster, needs: [Brokers], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group lag
@@ -51,7 +53,7 @@ pub struct LagArgs {
     #[arg(long)]
     time: bool,
     /// Only show this topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC")]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Show one row per partition
     #[arg(long = "per-partition", alias = "partitions")]

@@ -13,6 +13,8 @@ use crate::args::{candidates, one_of};
 use crate::commands::prelude::*;
 use crate::output::rows::lag::LagFields;
 
+declare!("group list", selects: Cluster, needs: [Brokers], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group list
@@ -25,7 +27,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ListArgs {
     /// Only show the group with this name
-    #[arg(value_name = "PATTERN")]
+    #[arg(value_name = "PATTERN", add = Names::GROUPS, add = Dash::AsTyped)]
     pattern: Option<String>,
     /// Treat PATTERN as a regular expression that matches whole names
     #[arg(long, requires = "pattern", conflicts_with = "prefix")]
@@ -42,13 +44,13 @@ pub struct ListArgs {
     #[arg(add = candidates(&TYPES))]
     types: Vec<String>,
     /// Only show groups with this protocol: consumer, connect, share, ...
-    #[arg(long, value_name = "PROTOCOL")]
+    #[arg(long, value_name = "PROTOCOL", add = Names::Words(&["connect", "consumer", "share", "streams"]))]
     protocol: Option<String>,
     /// Only show groups that read this topic or have committed offsets in it
-    #[arg(short = 't', long, value_name = "TOPIC")]
+    #[arg(short = 't', long, value_name = "TOPIC", add = Names::TOPICS)]
     topic: Option<String>,
     /// Only show groups with at least this lag, or with unknown lag
-    #[arg(long, value_name = "RECORDS")]
+    #[arg(long, value_name = "RECORDS", add = Names::FreeText)]
     lagging: Option<i64>,
 }
 

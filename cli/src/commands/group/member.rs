@@ -7,6 +7,8 @@ use kr_ops::send::Target;
 
 use crate::commands::prelude::*;
 
+declare!("group member remove", selects: Cluster, needs: [], rights: [ReadGroup]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group member remove billing --instance billing-3
@@ -29,13 +31,14 @@ pub enum MemberCommand {
 #[command(after_help = EXAMPLES)]
 pub struct RemoveArgs {
     /// Name of the group
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     group: String,
     /// Member id; may be repeated
     #[arg(long = "member", value_name = "ID", required_unless_present_any = ["instances", "all"])]
+    #[arg(add = Names::FreeText)]
     members: Vec<String>,
     /// group.instance.id of a static member; may be repeated
-    #[arg(long = "instance", value_name = "ID")]
+    #[arg(long = "instance", value_name = "ID", add = Names::FreeText)]
     instances: Vec<String>,
     /// All members
     #[arg(long, conflicts_with_all = ["members", "instances"])]

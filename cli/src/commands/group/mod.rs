@@ -24,6 +24,8 @@ mod topology;
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 
+declare!("group get", selects: Cluster, needs: [], rights: []);
+
 /// Verbs of `kr group`.
 #[derive(Debug, Subcommand)]
 pub enum GroupCommand {

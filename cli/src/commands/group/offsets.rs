@@ -17,6 +17,13 @@ use kr_wire::ids::PartitionId;
 use super::reset::TopicArgs;
 use crate::commands::prelude::*;
 
+declare!(
+    "group offsets delete" | "offset delete",
+    selects: Cluster,
+    needs: [],
+    rights: [DeleteGroup, ReadTopic]
+);
+
 const EXAMPLES: &str = "\
 Examples:
   kr offset delete billing --topic orders-old
@@ -35,7 +42,7 @@ pub enum OffsetsCommand {
 #[command(after_help = EXAMPLES)]
 pub struct DeleteArgs {
     /// Name of the group
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     group: String,
     #[command(flatten)]
     topics: TopicArgs,

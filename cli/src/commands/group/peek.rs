@@ -21,6 +21,8 @@ use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs};
 use crate::output::Format;
 
+declare!("group peek", selects: Cluster, needs: [], rights: [DescribeGroup, ReadTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group peek billing
@@ -35,10 +37,11 @@ const RECORDS_PER_POLL: u32 = 500;
 #[command(after_help = EXAMPLES)]
 pub struct PeekArgs {
     /// Name of the group
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     group: String,
     /// Only show this topic, or some of its partitions (orders:0,2-5); may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
+    #[arg(add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
     /// Number of offsets to show before the committed offset
     #[arg(short = 'B', long, value_name = "N", default_value_t = 3)]

@@ -4,6 +4,8 @@ use kr_kafka::re2;
 
 use crate::commands::prelude::*;
 
+declare!("group regex check", selects: Cluster, needs: [], rights: []);
+
 /// Verbs of `kr group regex`.
 #[derive(Debug, Subcommand)]
 pub enum RegexCommand {
@@ -22,7 +24,7 @@ Examples:
   kr topic list --regex 'orders-(eu|us)'")]
 pub struct CheckArgs {
     /// Regular expressions with the syntax of RE2
-    #[arg(value_name = "PATTERN", required = true)]
+    #[arg(value_name = "PATTERN", required = true, add = Names::FreeText)]
     patterns: Vec<String>,
 }
 

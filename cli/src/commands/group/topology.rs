@@ -5,6 +5,8 @@ use kr_client::admin::{GroupDescription, GroupType, Subtopology, Topology};
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 
+declare!("group topology", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group topology word-count

@@ -7,6 +7,8 @@ use crate::commands::prelude::*;
 use crate::inputs::record_options::number::{stored_key, type_parser};
 use crate::inputs::record_options::partitioner::PartitionerArg;
 
+declare!("key partition", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr key partition`.
 #[derive(Debug, Args)]
 #[command(
@@ -14,10 +16,11 @@ use crate::inputs::record_options::partitioner::PartitionerArg;
 )]
 pub struct PartitionArgs {
     /// Keys
-    #[arg(value_name = "KEY", required = true)]
+    #[arg(value_name = "KEY", required = true, add = Names::FreeText)]
     keys: Vec<String>,
     /// Topic to take the number of partitions from
     #[arg(short = 't', long, value_name = "TOPIC", required_unless_present = "partitions")]
+    #[arg(add = Names::TOPICS)]
     topic: Option<String>,
     /// Number of partitions, instead of --topic
     #[arg(long, value_name = "N", conflicts_with = "topic", value_parser = clap::value_parser!(i32).range(1..))]

@@ -6,14 +6,16 @@ use super::{describe_directories, failures};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
+declare!("logdir describe", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr logdir describe`.
 #[derive(Debug, Args)]
 pub struct DescribeArgs {
     /// Only show these brokers: 1, 1-3 or 0,2-4
-    #[arg(value_name = "BROKER")]
+    #[arg(value_name = "BROKER", add = Names::BROKERS, add = Dash::PipedNames)]
     brokers: Vec<BrokerSet>,
     /// Only show replicas of these topics
-    #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',')]
+    #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',', add = Names::TOPICS)]
     topics: Vec<String>,
 }
 

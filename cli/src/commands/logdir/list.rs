@@ -10,11 +10,13 @@ use super::{describe_directories, failures};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
+declare!("logdir list", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr logdir list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {
     /// Only show these brokers: 1, 1-3 or 0,2-4
-    #[arg(long = "broker", value_name = "IDS")]
+    #[arg(long = "broker", value_name = "IDS", add = Names::BROKERS)]
     brokers: Vec<BrokerSet>,
     /// Sum up by directory, broker or topic
     #[arg(long, value_enum, default_value_t)]

@@ -17,11 +17,13 @@ use kr_wire::ids::PartitionId;
 use super::describe_directories;
 use crate::commands::prelude::*;
 
+declare!("logdir move", selects: Cluster, needs: [], rights: [DescribeTopic, AlterCluster]);
+
 /// Arguments of `kr logdir move`.
 #[derive(Debug, Args)]
 pub struct MoveArgs {
     /// Replica and its new directory: TOPIC-PARTITION@BROKER:/DIR
-    #[arg(value_name = "MOVE", required = true)]
+    #[arg(value_name = "MOVE", required = true, add = Names::PARTITIONS, add = Dash::AsTyped)]
     moves: Vec<ReplicaMove>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -9,9 +9,12 @@ use kr_ops::error::Kind;
 use kr_text::shell::quoted;
 
 use crate::context::Context;
+use crate::declaration::{Dash, Names, declare};
 use crate::error::{CliError, Exit};
 
 pub use page::pages;
+
+declare!("man", selects: Nothing, needs: [], rights: []);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -26,7 +29,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ManArgs {
     /// Command to show the page of, such as `topic list` [default: kr itself]
-    #[arg(value_name = "COMMAND", conflicts_with = "install")]
+    #[arg(value_name = "COMMAND", conflicts_with = "install", add = Names::Commands, add = Dash::AsTyped)]
     command: Vec<String>,
     /// Write all pages to a directory [default: ~/.local/share/man/man1]
     #[arg(long, value_name = "DIR", num_args = 0..=1)]

@@ -20,6 +20,8 @@ use super::readiness::{Obstacle, Readiness};
 use super::runbook::RunbookArgs;
 use crate::commands::prelude::*;
 
+declare!("migrate brief", selects: Migration, needs: [], rights: []);
+
 const HELP: &str =
     "The cluster is READY if its release and hosts are known, ZooKeeper and the files of the brokers were read, and `kr migrate check` finds no blocker and
 no error in them or in the files that are derived from them. Durations are estimates. With --logs, they are based on

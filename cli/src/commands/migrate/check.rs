@@ -15,6 +15,8 @@ use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::output::severity::severity_parser;
 
+declare!("migrate check", selects: Migration, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate check --sample
   kr migrate check migration
@@ -53,13 +55,14 @@ pub struct CheckArgs {
     #[arg(long, value_enum, value_name = "PHASE")]
     phase: Option<Until>,
     /// Only run these checks
-    #[arg(long, value_name = "IDS", value_delimiter = ',')]
+    #[arg(long, value_name = "IDS", value_delimiter = ',', add = Names::MigrationChecks)]
     only: Vec<String>,
     /// Skip these checks
-    #[arg(long, value_name = "IDS", value_delimiter = ',')]
+    #[arg(long, value_name = "IDS", value_delimiter = ',', add = Names::MigrationChecks)]
     skip: Vec<String>,
     /// Also write a report: FILE.md as Markdown, FILE.xml for JUnit
     #[arg(long, value_name = "FILE", value_parser = report::parse(&[Form::Markdown, Form::Junit]))]
+    #[arg(add = Names::Paths)]
     report: Vec<report::Target>,
     /// List the checks without running them
     #[arg(long)]

@@ -19,6 +19,8 @@ use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 use crate::config::secrets::write_private;
 
+declare!("migrate config", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate config --properties 'brokers/*/server.properties'
   kr migrate config --properties b1.properties b2.properties b3.properties --out migration
@@ -59,10 +61,10 @@ pub struct ConfigArgs {
 #[derive(Debug, Args)]
 pub struct ControllerLayoutArgs {
     /// Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
-    #[arg(long, value_name = "VOTERS", value_delimiter = ',')]
+    #[arg(long, value_name = "VOTERS", value_delimiter = ',', add = Names::FreeText)]
     pub(super) voters: Vec<Voter>,
     /// Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", add = Names::Paths)]
     controller_dir: Option<String>,
 }
 

@@ -18,6 +18,8 @@ use super::route::note_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
 
+declare!("migrate dry-run", selects: Migration, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate dry-run --sample
   kr migrate dry-run docker-compose.yml

@@ -16,6 +16,7 @@ use kr_text::causes::with_causes;
 
 use super::files::expand;
 use crate::context::Context;
+use crate::declaration::Names;
 use crate::error::CliError;
 
 /// Maximum time to wait for a ZooKeeper server.
@@ -31,19 +32,20 @@ pub struct EvidenceArgs {
     #[arg(long = "fs", value_name = "DIRS", num_args = 1..)]
     disks: Vec<PathBuf>,
     /// ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
+    #[arg(long, value_name = "SERVERS", value_delimiter = ',', add = Names::FreeText)]
     zk_servers: Vec<String>,
     /// server.log and kafka-request.log files of nodes
-    #[arg(long, value_name = "FILES", num_args = 1..)]
+    #[arg(long, value_name = "FILES", num_args = 1.., add = Names::Paths)]
     logs: Vec<String>,
     /// Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    #[arg(long, value_name = "FILES", num_args = 1..)]
+    #[arg(long, value_name = "FILES", num_args = 1.., add = Names::Paths)]
     scan: Vec<String>,
     /// PEM certificates of planned controllers
-    #[arg(long, value_name = "FILES", num_args = 1..)]
+    #[arg(long, value_name = "FILES", num_args = 1.., add = Names::Paths)]
     certificates: Vec<String>,
     /// Kafka release that all nodes run, such as 3.9.2 or 3.9
     #[arg(long = "release", value_name = "VERSION", value_parser = GivenRelease::parse)]
+    #[arg(add = Names::Releases)]
     kafka_release: Option<GivenRelease>,
 }
 

@@ -13,6 +13,8 @@ use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::error::{ignore_closed_pipe, stdout_error};
 
+declare!("migrate export", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate export --zookeeper zk1:2181,zk2:2181/kafka --out kafka.json.gz
   kr migrate export --zk-config /etc/kafka/server.properties --out before.json

@@ -14,6 +14,20 @@ use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
 use crate::output::severity::severity_parser;
 
+declare!(
+    "migrate gate controllers"
+        | "migrate gate brokers"
+        | "migrate gate dual-write"
+        | "migrate gate finalize"
+        | "migrate gate clean-up"
+        | "migrate gate rollback-hybrid"
+        | "migrate gate rollback-handover"
+        | "migrate gate rollback-zookeeper",
+    selects: Migration,
+    needs: [],
+    rights: []
+);
+
 const HELP: &str =
     "A condition that cannot be checked counts as failed. The check needs ZooKeeper, a broker and the controllers, and for
 the last two phases the metadata log. It takes the same inputs as `kr migrate check` and names the checks that it had to
@@ -118,10 +132,10 @@ pub struct GateArgs {
     #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "blocker")]
     fail_on: Severity,
     /// Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", add = Names::NODES)]
     node: Option<Subject>,
     /// Roll back without these lost nodes, such as broker-3,controller-3001
-    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', add = Names::FreeText)]
     without: Vec<Subject>,
     /// Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
     #[arg(long = "unsafe")]

@@ -54,6 +54,7 @@ pub struct InputArgs {
     pub(super) evidence: EvidenceArgs,
     /// Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
+    #[arg(add = Names::Paths)]
     installed: Vec<String>,
     /// TOML file with accepted findings; see `kr migrate check --help`
     #[arg(long, value_name = "FILE", help_heading = HEADING)]

@@ -9,10 +9,10 @@ use crate::commands::prelude::*;
 #[command(next_help_heading = "Machines")]
 pub struct MachineArgs {
     /// User of the login with ssh [default: as in your ssh configuration]
-    #[arg(long, value_name = "USER", value_parser = parse_name)]
+    #[arg(long, value_name = "USER", value_parser = parse_name, add = Names::FreeText)]
     ssh_user: Option<String>,
     /// User that runs Kafka [default: that of each service; kafka in the example services]
-    #[arg(long, value_name = "USER", value_parser = parse_name)]
+    #[arg(long, value_name = "USER", value_parser = parse_name, add = Names::FreeText)]
     service_user: Option<String>,
     /// Installation of Kafka, with its programs in bin [default: /opt/kafka]
     #[arg(long, value_name = "PATH", value_parser = parse_path)]
@@ -25,10 +25,10 @@ pub struct MachineArgs {
     #[arg(long, value_name = "PATH", value_parser = parse_file)]
     controller_file: Option<String>,
     /// Systemd service of a broker; {id} is replaced by the node id [default: kafka]
-    #[arg(long, value_name = "NAME", value_parser = parse_service)]
+    #[arg(long, value_name = "NAME", value_parser = parse_service, add = Names::FreeText)]
     broker_service: Option<String>,
     /// Systemd service of a controller [default: kafka-controller]
-    #[arg(long, value_name = "NAME", value_parser = parse_service)]
+    #[arg(long, value_name = "NAME", value_parser = parse_service, add = Names::FreeText)]
     controller_service: Option<String>,
 }
 

@@ -70,7 +70,7 @@ pub struct MetadataArgs {
     metadata_dir: Option<PathBuf>,
     /// Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is
     /// given
-    #[arg(long, value_name = "CONTROLLERS", value_delimiter = ',')]
+    #[arg(long, value_name = "CONTROLLERS", value_delimiter = ',', add = Names::FreeText)]
     controllers: Vec<String>,
     /// Client properties for the controller listener, or the server.properties of a controller [default:
     /// --command-config]

@@ -18,6 +18,8 @@ use crate::commands::prelude::*;
 use crate::output::severity::severity_cell;
 use crate::output::severity::severity_parser;
 
+declare!("migrate nightly", selects: Migration, needs: [], rights: []);
+
 const HELP: &str = "Each run creates a folder in DIR, named after the time in UTC:
   zookeeper.json.gz  the content of ZooKeeper, as from `kr migrate export`; contains credentials
   check.xml          the checks for a build server, as JUnit

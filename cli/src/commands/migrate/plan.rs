@@ -20,6 +20,8 @@ use super::route::note_route;
 use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
 use crate::commands::prelude::*;
 
+declare!("migrate plan", selects: Migration, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate plan migration --report plan.md --report plan.yml
   kr migrate plan --properties 'brokers/*/server.properties' --zk-data /var/lib/zookeeper

@@ -22,6 +22,8 @@ use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::output::severity::severity_cell;
 
+declare!("migrate post", selects: Migration, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate post migration
   kr migrate post --properties 'nodes/*/server.properties' --metadata-dir /var/lib/kafka/__cluster_metadata-0

@@ -30,6 +30,8 @@ use super::sample;
 use super::source::HEADING;
 use crate::commands::prelude::*;
 
+declare!("migrate prepare", selects: Migration, needs: [], rights: []);
+
 const HELP: &str = "The folder contains:
   migration.toml    the inputs, with absolute paths and with secrets only as references
   B-controllers, C-brokers, F-dual-write, G-final    the files with which the nodes reach each phase

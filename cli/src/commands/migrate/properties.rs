@@ -23,9 +23,11 @@ pub struct PropertiesArgs {
     /// server.properties of brokers and planned controllers or their directories, env or Compose files with their
     /// KAFKA_* variables, or patterns such as 'nodes/*'
     #[arg(long = "properties", value_name = "FILES", num_args = 1.., help_heading = "Input")]
+    #[arg(add = Names::Paths)]
     pub(super) node_files: Vec<String>,
     /// JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
     #[arg(long, value_name = "FILE", help_heading = "Input")]
+    #[arg(add = Names::Paths)]
     jaas: Vec<String>,
 }
 

@@ -19,6 +19,8 @@ use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
 use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 
+declare!("migrate rollback plan" | "migrate rollback epoch", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate rollback plan migration
   kr migrate rollback plan --properties 'before/*/server.properties' --zk-data /var/lib/zookeeper
@@ -112,7 +114,7 @@ pub struct RollbackArgs {
     #[command(flatten)]
     runbook: RunbookArgs,
     /// Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", add = Names::Paths)]
     logs: Vec<String>,
     #[command(flatten)]
     show: ShowArgs,

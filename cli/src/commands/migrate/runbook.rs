@@ -23,7 +23,7 @@ pub struct RunbookArgs {
     #[command(flatten)]
     pub(super) layout: ControllerLayoutArgs,
     /// Directory that `kr migrate config --out` wrote
-    #[arg(long, value_name = "DIR", default_value = "migration")]
+    #[arg(long, value_name = "DIR", default_value = "migration", add = Names::Paths)]
     pub(super) files: String,
     /// Layout of the machines, which only a folder has.
     #[arg(skip)]
@@ -36,6 +36,7 @@ pub struct ShowArgs {
     /// Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script,
     /// FILE.yml as a playbook for Ansible
     #[arg(long, value_name = "FILE", value_parser = report::parse(&[Form::Markdown, Form::Script, Form::Playbook]))]
+    #[arg(add = Names::Paths)]
     report: Vec<report::Target>,
 }
 

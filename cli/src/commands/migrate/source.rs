@@ -49,10 +49,11 @@ pub struct SourceArgs {
 pub struct TargetArgs {
     /// Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     #[arg(long = "metadata-version", value_name = "VERSION", default_value = DEFAULT_TARGET, value_parser = without_patch_version)]
+    #[arg(add = Names::MetadataVersions)]
     target: String,
     /// Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay
     /// encrypted
-    #[arg(long = "password-encoder-secret", value_name = "REFERENCE")]
+    #[arg(long = "password-encoder-secret", value_name = "REFERENCE", add = Names::FreeText)]
     pub(super) password_secret: Option<String>,
 }
 

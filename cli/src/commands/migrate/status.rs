@@ -22,6 +22,8 @@ use super::route::write_route;
 use super::state::StateReader;
 use crate::commands::prelude::*;
 
+declare!("migrate status", selects: Migration, needs: [], rights: []);
+
 const HELP: &str = "Phases:
   A zookeeper    brokers with ZooKeeper, no migration
   B controllers  the controllers run and wait for the brokers
@@ -49,7 +51,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(300);
 #[command(after_help = HELP)]
 pub struct StatusArgs {
     /// Wait until the migration reaches this phase, given by letter or name; an alarm ends the wait
-    #[arg(long, value_name = "PHASE")]
+    #[arg(long, value_name = "PHASE", add = Names::MigrationPhases)]
     wait: Option<Phase>,
     /// Time between two checks
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration, requires = "wait")]

@@ -14,6 +14,8 @@ use super::source::{SourceArgs, TargetArgs};
 use super::{broker_data, nodes};
 use crate::commands::prelude::*;
 
+declare!("migrate verify", selects: Migration, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr migrate verify migration
   kr migrate verify --zookeeper zk1:2181/kafka --controllers c1:9093,c2:9093 -b b1:9092

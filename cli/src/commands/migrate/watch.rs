@@ -17,6 +17,8 @@ use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
 
+declare!("migrate watch", selects: Cluster, needs: [], rights: []);
+
 const HELP: &str =
     "Prints changes of the phase, of each node's mode and release, of the missing brokers and of dual write, and
 problems when they appear and disappear.

@@ -32,7 +32,7 @@ const DRAW_EVERY: Duration = Duration::from_millis(100);
 #[command(next_help_heading = HEADING)]
 pub struct ZooKeeperArgs {
     /// Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    #[arg(long, value_name = "SERVERS", conflicts_with_all = ["zk_data", "zk_dump"])]
+    #[arg(long, value_name = "SERVERS", conflicts_with_all = ["zk_data", "zk_dump"], add = Names::FreeText)]
     zookeeper: Option<String>,
     /// Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     #[arg(long, value_name = "FILE", conflicts_with_all = ["zk_data", "zk_dump"])]
@@ -41,7 +41,7 @@ pub struct ZooKeeperArgs {
     #[arg(long, value_name = "FILE")]
     pub(super) zk_jaas: Option<PathBuf>,
     /// Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    #[arg(long, value_name = "SCHEME:REFERENCE")]
+    #[arg(long, value_name = "SCHEME:REFERENCE", add = Names::FreeText)]
     pub(super) zk_auth: Vec<String>,
     /// Certificate authorities of the servers; enables TLS
     #[arg(long, value_name = "FILE")]

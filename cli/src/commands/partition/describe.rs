@@ -16,6 +16,8 @@ use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
 use crate::output::rows::partition::PartitionRow;
 
+declare!("partition describe", selects: Cluster, needs: [Quorum, Brokers], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr partition describe orders-0

@@ -20,6 +20,9 @@ use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
 
+declare!("partition leaders elect", selects: Cluster, needs: [], rights: [DescribeTopic, AlterCluster]);
+declare!("partition elect", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr partition leaders elect --preferred --all
@@ -44,6 +47,7 @@ pub struct ElectArgs {
     all: bool,
     /// Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     #[arg(long = "file", alias = "path-to-json-file", value_name = "FILE", conflicts_with = "all")]
+    #[arg(add = Names::Paths)]
     from_file: Option<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -15,6 +15,8 @@ use crate::inputs::selection::health::HealthArgs;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::partition::{PartitionRow, partitions_table};
 
+declare!("partition list", selects: Cluster, needs: [Quorum, Brokers], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr partition list orders
@@ -31,10 +33,10 @@ pub struct ListArgs {
     #[arg(long = "include-internal")]
     internal: bool,
     /// Only show partitions that this broker leads
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", add = Names::BROKERS)]
     leader: Option<i32>,
     /// Only show partitions with a replica on this broker
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", add = Names::BROKERS)]
     broker: Option<i32>,
     #[command(flatten)]
     health: HealthArgs,

@@ -13,10 +13,10 @@ use crate::commands::prelude::*;
 #[derive(Clone, Debug, Default, Args)]
 pub struct PartitionSelection {
     /// Partitions, as TOPIC-NUMBER
-    #[arg(value_name = "PARTITION")]
+    #[arg(value_name = "PARTITION", add = Names::PARTITIONS, add = Dash::PipedNames)]
     pub(super) partition_names: Vec<String>,
     /// Select all partitions of this topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC")]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Select only these partitions of the topics, such as 0,2,4-7
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", requires = "topics")]

@@ -31,6 +31,8 @@ use crate::inputs::record_options::console::ConsoleProperties;
 use crate::inputs::record_options::producer::{self, AcksArg, ProducerChoices};
 use crate::process::signals;
 
+declare!("perf", selects: Cluster, needs: [], rights: []);
+
 /// Limits of a run for which the user has named none. A fast cluster would otherwise fill a small disk.
 const DEFAULT_LIMITS: LoadLimits =
     LoadLimits { records: None, bytes: Some(512 << 20), time: Some(Duration::from_secs(10)) };
@@ -53,7 +55,7 @@ Examples:
 #[command(after_help = EXAMPLES, after_long_help = format!("{PLACEHOLDERS}\n\n{EXAMPLES}"))]
 pub struct PerfArgs {
     /// Use this existing topic, which keeps the records [default: a temporary one]
-    #[arg(short = 't', long, value_name = "TOPIC", required_if_eq("only", "read"))]
+    #[arg(short = 't', long, value_name = "TOPIC", required_if_eq("only", "read"), add = Names::TOPICS)]
     topic: Option<String>,
     /// Only write, or only read the records that --topic has
     #[arg(long, value_enum, value_name = "PHASE")]

@@ -31,6 +31,7 @@ use kr_text::local_time::parse_time;
 use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
+use crate::declaration::OwnProperties;
 use crate::inputs::record_options::compression::Compression;
 use crate::inputs::record_options::partitioner::PartitionerArg;
 use crate::inputs::record_options::producer::AcksArg;
@@ -40,21 +41,30 @@ use crate::process::signals;
 use report::ProduceResults;
 use sending::Sending;
 
+declare!(
+    "produce" | "topic produce",
+    selects: Cluster,
+    needs: [],
+    rights: [WriteTransactionalId if txn, WriteTopic]
+);
+
 /// Arguments of `kr produce`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP, after_long_help = after_long_help())]
+#[command(add = OwnProperties(&LineSyntax::PROPERTIES))]
 pub struct ProduceArgs {
     /// Topic to write to. With -J, or %t in -f, use - to let each record name its topic
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::AsTyped)]
     topic: Option<String>,
     /// Files to read; - is standard input [default: -]
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Same as TOPIC
     #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true, conflicts_with = "topic")]
+    #[arg(add = Names::TOPICS)]
     topic_flag: Option<String>,
     /// Key for records without one
-    #[arg(short = 'k', long, value_name = "KEY", conflicts_with = "key_delimiter")]
+    #[arg(short = 'k', long, value_name = "KEY", conflicts_with = "key_delimiter", add = Names::FreeText)]
     key: Option<String>,
     /// Text between key and value in each line, such as :
     #[arg(short = 'K', long = "key-delim", aliases = ["key-delimiter", "key-separator"], value_name = "TEXT")]
@@ -63,7 +73,7 @@ pub struct ProduceArgs {
     #[arg(short = 'D', long = "delim", alias = "delimiter", value_name = "TEXT", conflicts_with_all = ["format", "json"])]
     delimiter: Option<String>,
     /// Add a header to every record; may be repeated
-    #[arg(short = 'H', long = "header", value_name = "KEY=VALUE")]
+    #[arg(short = 'H', long = "header", value_name = "KEY=VALUE", add = Names::FreeText)]
     headers: Vec<String>,
     /// Partition to write to [default: from the input, or selected by the key]
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
@@ -110,7 +120,7 @@ pub struct ProduceArgs {
     )]
     acks: Option<AcksArg>,
     /// Write all records in one transaction with this transactional id
-    #[arg(long = "transactional-id", value_name = "ID", conflicts_with = "acks")]
+    #[arg(long = "transactional-id", value_name = "ID", conflicts_with = "acks", add = Names::TRANSACTIONS)]
     txn: Option<String>,
     /// Time after which the broker aborts the transaction [default: 1m]
     #[arg(long = "transaction-timeout", value_name = "DURATION", value_parser = parse_duration, requires = "txn")]

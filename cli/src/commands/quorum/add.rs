@@ -9,6 +9,8 @@ use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
 
 use crate::commands::prelude::*;
 
+declare!("quorum add", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr quorum add 4 --dry-run
@@ -20,13 +22,13 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct AddArgs {
     /// Controller id; the controller must be running
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::NODES, add = Dash::PipedNames)]
     controller: i32,
     /// Id of its metadata directory [default: the one that it replicates into]
-    #[arg(long, value_name = "ID", value_parser = directory)]
+    #[arg(long, value_name = "ID", value_parser = directory, add = Names::FreeText)]
     directory_id: Option<DirectoryId>,
     /// Listener as NAME://HOST:PORT; may be repeated [default: as registered]
-    #[arg(long = "endpoint", value_name = "ENDPOINT", value_parser = endpoint)]
+    #[arg(long = "endpoint", value_name = "ENDPOINT", value_parser = endpoint, add = Names::FreeText)]
     endpoints: Vec<(String, Address)>,
     #[command(flatten)]
     change: ChangeArgs,

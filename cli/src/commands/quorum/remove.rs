@@ -5,11 +5,13 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
+declare!("quorum remove", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 /// Arguments of `kr quorum remove`.
 #[derive(Debug, Args)]
 pub struct RemoveArgs {
     /// Id of the voter
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::NODES, add = Dash::PipedNames)]
     controller: i32,
     /// Remove the voter even if the remaining voters have no majority right now
     #[arg(long = "unsafe", alias = "unsafe-majority")]

@@ -5,6 +5,8 @@ use kr_text::duration::{millis, show_duration};
 
 use crate::commands::prelude::*;
 
+declare!("quorum replication", selects: Cluster, needs: [], rights: []);
+
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct QuorumReplicaRow {
     pub node: i32,

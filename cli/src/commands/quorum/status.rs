@@ -7,6 +7,8 @@ use kr_client::admin::QuorumStatus;
 use super::replication::{QuorumReplicaRow, age_cell, rows};
 use crate::commands::prelude::*;
 
+declare!("quorum status", selects: Cluster, needs: [], rights: []);
+
 #[derive(Debug, Serialize, JsonSchema)]
 struct Status {
     leader: Option<i32>,

@@ -13,6 +13,8 @@ use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
 
+declare!("quota set" | "quota unset", selects: Cluster, needs: [], rights: [AlterClusterConfigs]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr quota set --user audit producer_byte_rate=10MiB/s consumer_byte_rate=20MiB/s
@@ -26,6 +28,7 @@ pub struct SetArgs {
     /// Quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate,
     /// connection_creation_rate. Byte rates accept units such as 10MiB
     #[arg(value_name = "KEY=VALUE", required = true, value_parser = key_value)]
+    #[arg(add = Names::Pairs(&Names::Quotas), add = Dash::AsTyped)]
     values: Vec<(String, f64)>,
     #[command(flatten)]
     entity: EntityArgs,
@@ -37,7 +40,7 @@ pub struct SetArgs {
 #[derive(Debug, Args)]
 pub struct UnsetArgs {
     /// Quotas to remove
-    #[arg(value_name = "KEY", required_unless_present = "all")]
+    #[arg(value_name = "KEY", required_unless_present = "all", add = Names::Quotas, add = Dash::AsTyped)]
     keys: Vec<String>,
     /// Remove all quotas
     #[arg(long, conflicts_with = "keys")]

@@ -5,6 +5,8 @@ use kr_client::admin::{EffectiveQuota, QuotaSubject, effective};
 use super::entity::{self, EntityPart, column, number};
 use crate::commands::prelude::*;
 
+declare!("quota effective", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr quota effective --user audit --client-id app
@@ -15,10 +17,10 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct EffectiveArgs {
     /// User of the client, without `User:`
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", add = Names::USERS)]
     user: Option<String>,
     /// Client id
-    #[arg(long = "client-id", alias = "client", value_name = "NAME")]
+    #[arg(long = "client-id", alias = "client", value_name = "NAME", add = Names::CLIENT_IDS)]
     client_id: Option<String>,
     /// Client address
     #[arg(long, value_name = "ADDRESS")]

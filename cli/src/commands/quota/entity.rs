@@ -10,13 +10,14 @@ use crate::commands::prelude::*;
 #[derive(Clone, Debug, Default, Args)]
 pub struct EntityArgs {
     /// User name, without `User:`
-    #[arg(long, value_name = "NAME", conflicts_with = "user_default")]
+    #[arg(long, value_name = "NAME", conflicts_with = "user_default", add = Names::USERS)]
     user: Option<String>,
     /// Default for users without a quota of their own
     #[arg(long, alias = "user-defaults")]
     user_default: bool,
     /// Client id
     #[arg(long = "client-id", alias = "client", value_name = "NAME", conflicts_with = "client_default")]
+    #[arg(add = Names::CLIENT_IDS)]
     client_id: Option<String>,
     /// Default for client ids without a quota of their own
     #[arg(long, alias = "client-defaults")]

@@ -5,6 +5,8 @@ use kr_client::admin::QuotaEntity;
 use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::commands::prelude::*;
 
+declare!("quota list" | "quota describe", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr quota list

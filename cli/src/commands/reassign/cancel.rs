@@ -13,11 +13,14 @@ use kr_text::list::comma_separated;
 use super::files;
 use crate::commands::prelude::*;
 
+declare!("reassign cancel", selects: Cluster, needs: [], rights: [DescribeTopic, AlterCluster]);
+
 /// Arguments of `kr reassign cancel`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["file", "all", "stalled"]).required(true)))]
 pub struct CancelArgs {
     /// Cancel the reassignments of this plan; `-` reads it from standard input
+    #[arg(add = Names::Paths, add = Dash::AsTyped)]
     file: Option<String>,
     /// Cancel all running reassignments
     #[arg(long)]

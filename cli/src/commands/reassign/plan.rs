@@ -14,6 +14,18 @@ use crate::change::reassignment::{BalanceArg, make_plan};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
+declare!(
+    "reassign plan drain"
+        | "reassign plan add"
+        | "reassign plan rebalance"
+        | "reassign plan set-rf"
+        | "reassign plan racks"
+        | "reassign plan leaders",
+    selects: Cluster,
+    needs: [],
+    rights: [DescribeTopic, DescribeCluster]
+);
+
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json
   kr reassign plan add 4 5 --by bytes --out plan.json
@@ -33,10 +45,10 @@ pub enum PlanCommand {
     #[command(after_help = EXAMPLES)]
     Drain {
         /// Brokers to empty: 3, 1-3 or 0,2-4
-        #[arg(value_name = "BROKER", required = true)]
+        #[arg(value_name = "BROKER", required = true, add = Names::BROKERS, add = Dash::PipedNames)]
         brokers: Vec<BrokerSet>,
         /// Brokers that may receive replicas [default: all others]
-        #[arg(long, value_name = "IDS")]
+        #[arg(long, value_name = "IDS", add = Names::BROKERS)]
         to: Vec<BrokerSet>,
         #[command(flatten)]
         options: PlanOptions,
@@ -48,7 +60,7 @@ pub enum PlanCommand {
     #[command(after_help = EXAMPLES)]
     Add {
         /// New brokers: 4, 4-6 or 4,6-8
-        #[arg(value_name = "BROKER", required = true)]
+        #[arg(value_name = "BROKER", required = true, add = Names::BROKERS, add = Dash::PipedNames)]
         brokers: Vec<BrokerSet>,
         #[command(flatten)]
         options: PlanOptions,
@@ -99,7 +111,7 @@ pub enum PlanCommand {
 #[derive(Debug, Args)]
 pub struct PlanOptions {
     /// Only plan for these topics
-    #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',')]
+    #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',', add = Names::TOPICS)]
     topics: Vec<String>,
     /// Balance the number of replicas, or their bytes
     #[arg(long, value_enum, default_value_t)]
@@ -111,7 +123,7 @@ pub struct PlanOptions {
     #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]
     throttle: Option<u64>,
     /// Write the plan to this file for `kr reassign run`; `-` is standard output
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", add = Names::Paths)]
     out: Option<String>,
 }
 

@@ -19,6 +19,13 @@ use kr_text::size::parse_bytes;
 use super::files;
 use crate::commands::prelude::*;
 
+declare!(
+    "reassign run",
+    selects: Cluster,
+    needs: [],
+    rights: [AlterTopicConfigs if throttle, AlterClusterConfigs if throttle, DescribeTopic, AlterCluster]
+);
+
 const EXAMPLES: &str = "Examples:
   kr reassign run plan.json --dry-run
   kr reassign run plan.json --throttle 50MiB/s --wave 20 --yes
@@ -29,6 +36,7 @@ const EXAMPLES: &str = "Examples:
 #[command(after_help = EXAMPLES)]
 pub struct RunArgs {
     /// Plan of `kr reassign plan` or `kafka-reassign-partitions`; `-` reads standard input
+    #[arg(add = Names::Paths, add = Dash::AsTyped)]
     file: String,
     /// Limit replication to this rate per broker, such as 50MiB/s
     #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]

@@ -7,10 +7,13 @@ use kr_text::size::human_bytes;
 use super::files;
 use crate::commands::prelude::*;
 
+declare!("reassign show", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr reassign show`.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
     /// Plan file; `-` reads standard input
+    #[arg(add = Names::Paths, add = Dash::AsTyped)]
     file: String,
 }
 

@@ -6,6 +6,8 @@ use kr_text::size::human_bytes;
 
 use crate::commands::prelude::*;
 
+declare!("reassign status", selects: Cluster, needs: [], rights: []);
+
 impl Item for MoveProgress {
     const KIND: &'static str = "kr.reassign.status/v1";
     const COLUMNS: Columns<Self> = &[

@@ -11,6 +11,8 @@ use super::compatibility::level_parser;
 use super::source::{FileArgs, LoadedSchema, Origin, similar_subject};
 use crate::commands::prelude::*;
 
+declare!("schema check", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr schema check orders-value order.avsc
@@ -23,6 +25,7 @@ Examples:
 pub struct CheckArgs {
     /// A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema. - is standard input
     #[arg(value_name = "SCHEMA", required = true, num_args = 2..)]
+    #[arg(add = Names::AnyOf(&[Names::SUBJECTS, Names::Paths]), add = Dash::AsTyped)]
     schemas: Vec<SchemaName>,
     /// Compatibility level [default: that of the subject, or BACKWARD with each earlier schema]
     #[arg(long, value_name = "LEVEL", value_parser = level_parser(), ignore_case = true)]

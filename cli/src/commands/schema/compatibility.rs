@@ -9,6 +9,13 @@ use kr_schema::Level;
 use super::source::{parse_subject, similar_subject};
 use crate::commands::prelude::*;
 
+declare!(
+    "schema compatibility get" | "schema compatibility set" | "schema compatibility unset",
+    selects: Cluster,
+    needs: [],
+    rights: []
+);
+
 const EXAMPLES: &str = "\
 Examples:
   kr schema compatibility set orders-value FULL_TRANSITIVE
@@ -53,6 +60,7 @@ pub enum CompatibilityCommand {
 pub struct GetArgs {
     /// Subject [default: the default of the registry]
     #[arg(value_name = "SUBJECT", value_parser = parse_subject)]
+    #[arg(add = Names::SUBJECTS, add = Dash::PipedNames)]
     subject: Option<String>,
 }
 
@@ -62,6 +70,7 @@ pub struct GetArgs {
 pub struct SetArgs {
     /// Subject, which need not exist yet
     #[arg(value_name = "SUBJECT", value_parser = parse_subject, conflicts_with = "default")]
+    #[arg(add = Names::SUBJECTS, add = Dash::PipedNames)]
     subject: Option<String>,
     /// Compatibility level
     #[arg(value_name = "LEVEL", value_parser = level_parser(), ignore_case = true)]
@@ -78,6 +87,7 @@ pub struct SetArgs {
 pub struct UnsetArgs {
     /// Subject
     #[arg(value_name = "SUBJECT", value_parser = parse_subject)]
+    #[arg(add = Names::SUBJECTS, add = Dash::PipedNames)]
     subject: String,
     #[command(flatten)]
     change: ChangeArgs,

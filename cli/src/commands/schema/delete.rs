@@ -11,6 +11,8 @@ use super::source::{failure, parse_subject};
 use crate::commands::prelude::*;
 use crate::context::open_change::record_completed_part;
 
+declare!("schema delete", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr schema delete orders-value@3
@@ -23,6 +25,7 @@ Examples:
 pub struct DeleteArgs {
     /// SUBJECT for all its versions, or SUBJECT@VERSION
     #[arg(value_name = "SUBJECT", required = true, value_parser = parse_subject)]
+    #[arg(add = Names::SUBJECTS, add = Dash::PipedNames)]
     names: Vec<String>,
     /// Also remove the schemas, so that records with their ids can no longer be decoded
     #[arg(long)]

@@ -12,6 +12,8 @@ use similar::TextDiff;
 use super::source::{FileArgs, LoadedSchema, Origin, laid_out};
 use crate::commands::prelude::*;
 
+declare!("schema diff", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr schema diff orders-value
@@ -26,10 +28,10 @@ const SEARCH_LIMIT: Duration = Duration::from_secs(2);
 #[command(after_help = EXAMPLES)]
 pub struct DiffArgs {
     /// Earlier schema: SUBJECT[@VERSION], an id or a file. Alone, it is compared with the version before it
-    #[arg(value_name = "SCHEMA")]
+    #[arg(value_name = "SCHEMA", add = Names::AnyOf(&[Names::SUBJECTS, Names::Paths]), add = Dash::AsTyped)]
     old: SchemaName,
     /// Later schema
-    #[arg(value_name = "SCHEMA")]
+    #[arg(value_name = "SCHEMA", add = Names::AnyOf(&[Names::SUBJECTS, Names::Paths]), add = Dash::AsTyped)]
     new: Option<SchemaName>,
     #[command(flatten)]
     files: FileArgs,

@@ -9,6 +9,8 @@ use super::source::{failure, parse_subject, similar_subject};
 use crate::commands::prelude::*;
 use crate::output::Incomplete;
 
+declare!("schema list", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr schema list
@@ -24,6 +26,7 @@ const PARALLEL_SUBJECTS: usize = 8;
 pub struct ListArgs {
     /// List the versions of this subject
     #[arg(value_name = "SUBJECT", value_parser = parse_subject)]
+    #[arg(add = Names::SUBJECTS, add = Dash::PipedNames)]
     subject: Option<String>,
     /// Treat SUBJECT as a regular expression that matches whole names
     #[arg(long, requires = "subject", conflicts_with = "prefix")]

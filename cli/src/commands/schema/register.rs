@@ -11,6 +11,8 @@ use super::source::{FileArgs, parse_subject};
 use crate::commands::prelude::*;
 use crate::context::open_change::record_completed_part;
 
+declare!("schema register", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr schema register orders-value order.avsc
@@ -23,6 +25,7 @@ Examples:
 pub struct RegisterArgs {
     /// Subject, such as orders-value for the values of the topic orders
     #[arg(value_name = "SUBJECT", value_parser = parse_subject)]
+    #[arg(add = Names::SUBJECTS, add = Dash::PipedNames)]
     subject: String,
     /// Schema file: Avro, Protobuf or JSON Schema; - is standard input
     #[arg(value_name = "FILE")]

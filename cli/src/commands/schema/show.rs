@@ -8,6 +8,8 @@ use super::source::{FileArgs, LoadedSchema, Origin, laid_out};
 use crate::commands::prelude::*;
 use crate::output::Format;
 
+declare!("schema show", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr schema show orders-value
@@ -19,7 +21,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ShowArgs {
     /// SUBJECT for its latest version, SUBJECT@VERSION, the id or GUID of a schema, or a file
-    #[arg(value_name = "SUBJECT")]
+    #[arg(value_name = "SUBJECT", add = Names::SUBJECTS, add = Dash::PipedNames)]
     schema: String,
     /// Print only the text of the schema
     #[arg(long, alias = "raw")]

@@ -24,6 +24,7 @@ pub struct FileArgs {
     includes: Vec<PathBuf>,
     /// Take an import from the registry instead of a file; may be repeated
     #[arg(long = "reference", value_name = "NAME=SUBJECT[@VERSION]", value_parser = parse_reference)]
+    #[arg(add = Names::FreeText)]
     references: Vec<(String, String, Version)>,
     /// Format of schema files [default: detected from name and content]
     #[arg(long = "type", value_enum, value_name = "FORMAT", ignore_case = true)]

@@ -9,6 +9,13 @@ use kr_ops::reassign::active_throttles::find_throttles;
 use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::commands::prelude::*;
 
+declare!(
+    "throttle clear",
+    selects: Cluster,
+    needs: [],
+    rights: [DescribeTopic, AlterTopicConfigs, DescribeCluster, AlterClusterConfigs]
+);
+
 /// Arguments of `kr throttle clear`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["stale", "all"]).required(true)))]

@@ -7,6 +7,13 @@ use kr_text::size::human_bytes;
 
 use crate::commands::prelude::*;
 
+declare!(
+    "throttle list",
+    selects: Cluster,
+    needs: [],
+    rights: [DescribeTopic, DescribeTopicConfigs, DescribeCluster, DescribeClusterConfigs]
+);
+
 /// Arguments of `kr throttle list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {

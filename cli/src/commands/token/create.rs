@@ -12,6 +12,8 @@ use kr_text::local_time::show_time;
 use super::{TokenRow, lifetime_ms, principal};
 use crate::commands::prelude::*;
 
+declare!("token create", selects: Cluster, needs: [], rights: []);
+
 /// Broker config with the longest lifetime of a token.
 const MAX_LIFETIME: &str = "delegation.token.max.lifetime.ms";
 
@@ -20,9 +22,11 @@ const MAX_LIFETIME: &str = "delegation.token.max.lifetime.ms";
 pub struct CreateArgs {
     /// Create the token for this principal instead of yourself (Kafka 3.3 and newer)
     #[arg(long, alias = "owner-principal", value_name = "PRINCIPAL", value_parser = principal)]
+    #[arg(add = Names::PRINCIPALS)]
     owner: Option<Principal>,
     /// Principal that may renew the token; may be repeated
     #[arg(long = "renewer", alias = "renewer-principal", value_name = "PRINCIPAL", value_parser = principal)]
+    #[arg(add = Names::PRINCIPALS)]
     renewers: Vec<Principal>,
     /// Maximum lifetime, including renewals [default and limit: delegation.token.max.lifetime.ms of the brokers]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]

@@ -20,6 +20,8 @@ use kr_text::local_time::show_time;
 use super::{lifetime_ms, milliseconds};
 use crate::commands::prelude::*;
 
+declare!("token renew" | "token expire", selects: Cluster, needs: [], rights: []);
+
 /// Broker config with the longest period of a renewal.
 const EXPIRY_TIME: &str = "delegation.token.expiry.time.ms";
 
@@ -31,6 +33,7 @@ const CLOCK_SKEW_MS: i64 = 60_000;
 struct TokenArgs {
     /// Token ids
     #[arg(value_name = "ID", required_unless_present = "hmac_stdin")]
+    #[arg(add = Names::TOKENS, add = Dash::PipedNames)]
     ids: Vec<String>,
     /// Read the secret (HMAC) of one token from standard input, in base64
     #[arg(long, conflicts_with = "ids")]

@@ -6,11 +6,14 @@ use kr_text::local_time::show_time;
 use super::{TokenRow, principal};
 use crate::commands::prelude::*;
 
+declare!("token list", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr token list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {
     /// Only show tokens of this owner; may be repeated
     #[arg(long = "owner", alias = "owner-principal", value_name = "PRINCIPAL", value_parser = principal)]
+    #[arg(add = Names::PRINCIPALS)]
     owners: Vec<Principal>,
 }
 

@@ -9,6 +9,8 @@ use kr_text::shell::operand;
 use super::create::parse_assignment;
 use crate::commands::prelude::*;
 
+declare!("topic add-partitions", selects: Cluster, needs: [], rights: [AlterTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic add-partitions orders 12
@@ -19,13 +21,13 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct AddPartitionsArgs {
     /// Name of the topic
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     topic: String,
     /// New total number of partitions
     #[arg(value_name = "COUNT", value_parser = clap::value_parser!(i32).range(1..))]
     count: i32,
     /// Brokers of each new partition, preferred leader first, such as 1:2:3,2:3:1
-    #[arg(long, value_name = "BROKERS")]
+    #[arg(long, value_name = "BROKERS", add = Names::FreeText)]
     assign: Option<String>,
     #[command(flatten)]
     change: ChangeArgs,

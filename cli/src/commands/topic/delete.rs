@@ -4,6 +4,8 @@ use crate::change::topic_deletion::{self, TopicDeletion};
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 
+declare!("topic delete", selects: Cluster, needs: [Quorum, Brokers], rights: [DeleteTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic delete orders
@@ -17,7 +19,7 @@ pub struct DeleteArgs {
     #[command(flatten)]
     topics: TopicSelection,
     /// Delete the topic with this id; may be repeated
-    #[arg(long = "id", value_name = "ID", conflicts_with_all = ["regex", "prefix"])]
+    #[arg(long = "id", value_name = "ID", conflicts_with_all = ["regex", "prefix"], add = Names::FreeText)]
     ids: Vec<String>,
     /// Succeed if a topic does not exist
     #[arg(long)]

@@ -11,6 +11,8 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::lag::LagFields;
 
+declare!("topic groups", selects: Cluster, needs: [Brokers], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic groups orders

@@ -22,6 +22,8 @@ use crate::context::warnings::warn_without_controller;
 use crate::inputs::selection::health::HealthArgs;
 use crate::output::Column;
 
+declare!("topic list", selects: Cluster, needs: [Quorum], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic list
@@ -42,7 +44,7 @@ const USAGE_NAMES: &[&str] = &["last_write", "last_write_ms", "written", "groups
 #[command(after_help = EXAMPLES)]
 pub struct ListArgs {
     /// Only show the topic with this name
-    #[arg(value_name = "NAME")]
+    #[arg(value_name = "NAME", add = Names::TOPICS, add = Dash::PipedNames)]
     name: Option<String>,
     /// Treat NAME as a regular expression that matches whole names
     #[arg(long, requires = "name", conflicts_with = "prefix")]

@@ -17,6 +17,8 @@ mod unused;
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::TopicNames;
 
+declare!("topic get", selects: Cluster, needs: [], rights: []);
+
 /// Verbs of `kr topic`.
 #[derive(Debug, Subcommand)]
 pub enum TopicCommand {

@@ -10,6 +10,11 @@ use kr_wire::fetch::IsolationLevel;
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::{Selected, TopicSelection};
 
+declare!("topic offsets" | "offset list", selects: Cluster, needs: [Brokers], rights: []);
+
+const POSITION_NAMES: Names =
+    Names::Words(&["earliest", "latest", "local", "max-timestamp", "stable", "tiered"]);
+
 /// Arguments of `kr offset list`.
 #[derive(Debug, Args)]
 pub struct OffsetsArgs {
@@ -17,7 +22,7 @@ pub struct OffsetsArgs {
     pub topics: TopicSelection,
     /// Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC
     /// 3339, now, -1h, or @ and the seconds or milliseconds since 1970 [default: latest]
-    #[arg(long, value_name = "POSITION", value_delimiter = ',')]
+    #[arg(long, value_name = "POSITION", value_delimiter = ',', add = POSITION_NAMES)]
     #[arg(allow_hyphen_values = true, alias = "time")]
     at: Vec<String>,
     /// Only show these partitions, such as 0,2,4-7

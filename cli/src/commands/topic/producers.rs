@@ -12,6 +12,8 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::producer::rows;
 
+declare!("topic producers", selects: Cluster, needs: [], rights: [ReadTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic producers orders
@@ -27,7 +29,7 @@ pub struct ProducersArgs {
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Option<PartitionSet>,
     /// Ask this broker instead of the partition leaders
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", add = Names::BROKERS)]
     broker: Option<i32>,
 }
 

@@ -20,6 +20,13 @@ use kr_wire::ids::NodeId;
 use crate::change::reassignment::{BalanceArg, add_elections, make_plan};
 use crate::commands::prelude::*;
 
+declare!(
+    "topic set-rf",
+    selects: Cluster,
+    needs: [],
+    rights: [AlterTopicConfigs if throttle, AlterClusterConfigs if throttle, DescribeTopic, AlterCluster]
+);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic set-rf orders 3 --dry-run
@@ -31,13 +38,14 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct SetRfArgs {
     /// Name of the topic; add more with -t
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     topic: String,
     /// New number of replicas per partition
     #[arg(value_name = "REPLICAS", value_parser = clap::value_parser!(u16).range(1..))]
+    #[arg(add = Names::FreeText)]
     replicas: u16,
     /// Another topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC")]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Balance the number of replicas per broker, or their bytes
     #[arg(long, value_enum, default_value_t)]

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
 use kr_tui::theme::Palette;
 
+use crate::declaration::Names;
+
 const EXAMPLES: &str = "Examples:
   kr tui
   kr tui -c staging --read-only
@@ -53,7 +55,7 @@ pub struct TuiArgs {
     #[arg(long, value_name = "SIZE", requires = "export", value_parser = parse_size)]
     pub(super) size: Option<(u16, u16)>,
     /// Keys to press before the export, such as "5 down enter" [default: the recorded page]
-    #[arg(long, value_name = "KEYS", requires = "export")]
+    #[arg(long, value_name = "KEYS", requires = "export", add = Names::FreeText)]
     pub(super) press: Option<String>,
 }
 

@@ -9,6 +9,8 @@ use kr_ops::topic::partition_set::parse_partition;
 
 use crate::commands::prelude::*;
 
+declare!("txn abort", selects: Cluster, needs: [], rights: [ReadTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr txn abort orders-3 --start-offset 1042 --dry-run
@@ -20,6 +22,7 @@ Examples:
 pub struct AbortArgs {
     /// Partition, as TOPIC-PARTITION
     #[arg(value_name = "PARTITION", value_parser = parse_partition)]
+    #[arg(add = Names::PARTITIONS, add = Dash::PipedNames)]
     partition: TopicPartition,
     /// First offset of the transaction, see `kr topic producers`
     #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(i64).range(0..))]

@@ -6,11 +6,13 @@ use kr_text::duration::{millis, show_duration};
 
 use crate::commands::prelude::*;
 
+declare!("txn describe", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr txn describe`.
 #[derive(Debug, Args)]
 pub struct DescribeArgs {
     /// Transactional ids
-    #[arg(value_name = "ID", required = true)]
+    #[arg(value_name = "ID", required = true, add = Names::TRANSACTIONS, add = Dash::PipedNames)]
     ids: Vec<String>,
 }
 

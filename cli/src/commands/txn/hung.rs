@@ -12,6 +12,8 @@ use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
 
+declare!("txn hung", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr txn hung
@@ -23,7 +25,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct HungArgs {
     /// Only search this topic; may be repeated [default: all]
-    #[arg(short = 't', long = "topic", value_name = "TOPIC")]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Ignore transactions with writes within this time; use transaction.max.timeout.ms of the brokers
     #[arg(long, value_name = "DURATION", default_value = "15m", value_parser = parse_duration)]

@@ -9,6 +9,8 @@ use regex::Regex;
 use crate::args::{candidates, one_of};
 use crate::commands::prelude::*;
 
+declare!("txn list", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr txn list
@@ -25,7 +27,7 @@ pub struct ListArgs {
     #[arg(add = candidates(&STATES))]
     states: Vec<String>,
     /// Only show transactions of this producer id; may be repeated
-    #[arg(long = "producer-id", value_name = "ID", value_delimiter = ',')]
+    #[arg(long = "producer-id", value_name = "ID", value_delimiter = ',', add = Names::FreeText)]
     producer_ids: Vec<i64>,
     /// Only show transactions that run longer than this (Kafka 3.8 and newer)
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]

@@ -10,14 +10,17 @@ use kr_wire::ids::NodeId;
 use crate::commands::prelude::*;
 use crate::output::rows::producer;
 
+declare!("txn producers", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr txn producers`.
 #[derive(Debug, Args)]
 pub struct ProducersArgs {
     /// Partitions, as TOPIC-PARTITION
     #[arg(value_name = "PARTITION", required = true, value_parser = parse_partition)]
+    #[arg(add = Names::PARTITIONS, add = Dash::PipedNames)]
     partitions: Vec<TopicPartition>,
     /// Ask this broker instead of the partition leader
-    #[arg(long, alias = "broker-id", value_name = "ID")]
+    #[arg(long, alias = "broker-id", value_name = "ID", add = Names::BROKERS)]
     broker: Option<i32>,
 }
 

@@ -6,6 +6,8 @@ use kr_ops::send::Target;
 
 use crate::commands::prelude::*;
 
+declare!("txn terminate", selects: Cluster, needs: [], rights: [WriteTransactionalId]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr txn terminate billing-7 --dry-run
@@ -16,7 +18,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct TerminateArgs {
     /// Transactional id, see `kr txn list`
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::TRANSACTIONS, add = Dash::PipedNames)]
     id: String,
     #[command(flatten)]
     change: ChangeArgs,

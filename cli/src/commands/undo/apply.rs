@@ -22,10 +22,13 @@ use crate::change::journal::entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 
+declare!("undo show" | "undo apply", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
     /// Id of the change or its first characters, or `last`
+    #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
     id: String,
 }
 
@@ -33,12 +36,13 @@ pub struct ShowArgs {
 #[derive(Debug, Args)]
 pub struct ApplyArgs {
     /// Id of the change or its first characters, or `last`
+    #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
     id: String,
     /// Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
     #[arg(long = "unsafe", alias = "anyway")]
     anyway: bool,
     /// Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
-    #[arg(long = "secret", value_name = "CONNECTOR:KEY=REF")]
+    #[arg(long = "secret", value_name = "CONNECTOR:KEY=REF", add = Names::FreeText)]
     secrets: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -12,6 +12,8 @@ use crate::change::journal::selected_entries;
 use crate::commands::prelude::*;
 use crate::output::rows::journal::ChangeRow;
 
+declare!("undo list", selects: Cluster, needs: [], rights: []);
+
 /// Verbs of `kr undo`.
 #[derive(Debug, Subcommand)]
 pub enum UndoCommand {

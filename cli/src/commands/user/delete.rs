@@ -10,11 +10,13 @@ use super::Mechanism;
 use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 
+declare!("user delete", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 /// Arguments of `kr user delete`.
 #[derive(Debug, Args)]
 pub struct DeleteArgs {
     /// User names, without `User:`
-    #[arg(value_name = "NAME", required = true)]
+    #[arg(value_name = "NAME", required = true, add = Names::USERS, add = Dash::PipedNames)]
     names: Vec<String>,
     /// Only delete credentials of this mechanism [default: all]
     #[arg(long = "mechanism", value_enum, value_delimiter = ',')]

@@ -5,11 +5,13 @@ use kr_client::admin::{ScramCredential, UserResults};
 use super::row::UserRow;
 use crate::commands::prelude::*;
 
+declare!("user list" | "user describe", selects: Cluster, needs: [], rights: []);
+
 /// Arguments of `kr user list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {
     /// Only show these users, without `User:`
-    #[arg(value_name = "NAME")]
+    #[arg(value_name = "NAME", add = Names::USERS, add = Dash::PipedNames)]
     names: Vec<String>,
 }
 
@@ -17,7 +19,7 @@ pub struct ListArgs {
 #[derive(Debug, Args)]
 pub struct DescribeArgs {
     /// User names, without `User:`
-    #[arg(value_name = "NAME", required = true)]
+    #[arg(value_name = "NAME", required = true, add = Names::USERS, add = Dash::PipedNames)]
     names: Vec<String>,
 }
 

@@ -12,6 +12,8 @@ use kr_ops::change::{NewCredential, Password};
 use super::Mechanism;
 use crate::commands::prelude::*;
 
+declare!("user set", selects: Cluster, needs: [], rights: [AlterCluster]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr user set audit --generate
@@ -26,7 +28,7 @@ const PASSWORD_BYTES: usize = 24;
 #[command(after_help = EXAMPLES)]
 pub struct SetArgs {
     /// User name, without `User:`
-    #[arg(value_name = "NAME")]
+    #[arg(value_name = "NAME", add = Names::USERS, add = Dash::PipedNames)]
     name: String,
     /// SCRAM mechanism; may be repeated
     #[arg(long = "mechanism", value_enum, value_delimiter = ',', default_value = "scram-sha-512")]

@@ -13,6 +13,8 @@ use tokio::time::Instant;
 
 use crate::commands::prelude::*;
 
+declare!("wait", selects: Cluster, needs: [], rights: []);
+
 const HELP: &str = "Conditions:
   isr-full             all replicas of every partition are in sync
   isr-full=TOPIC       all replicas of this topic are in sync
@@ -42,12 +44,24 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Additional time for the answers to the last check.
 const LAST_CHECK_GRACE: Duration = Duration::from_secs(2);
 
+const CONDITION_NAMES: Names = Names::AnyOf(&[
+    Names::Words(&["brokers=", "isr-full", "quorum", "reassign=done"]),
+    Names::After("broker=", &Names::BROKERS),
+    Names::After("connector=", &Names::CONNECTORS),
+    Names::After("feature=", &Names::Features),
+    Names::After("group=", &Names::GROUPS),
+    Names::After("isr-full=", &Names::TOPICS),
+    Names::After("lag=", &Names::GROUPS),
+    Names::After("topic=", &Names::TOPICS),
+]);
+
 /// Arguments of `kr wait`.
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub struct WaitArgs {
     /// Condition to wait for; if repeated, all must be true
     #[arg(long = "for", value_name = "CONDITION", required = true, value_parser = Awaited::parse)]
+    #[arg(add = CONDITION_NAMES)]
     conditions: Vec<Awaited>,
     /// Time between two checks
     #[arg(long, value_name = "DURATION", default_value = "500ms", value_parser = parse_duration)]

@@ -13,6 +13,7 @@ use kr_text::causes::with_causes;
 
 use super::number::type_parser;
 use crate::context::Context;
+use crate::declaration::Names;
 use crate::error::CliError;
 
 /// Heading of these options in the help.
@@ -32,9 +33,11 @@ pub struct DecodeFlags {
 pub struct RecordSchemaArgs {
     /// Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     #[arg(long, value_name = "SCHEMA", value_hint = ValueHint::FilePath, help_heading = HEADING)]
+    #[arg(add = Names::AnyOf(&[Names::SUBJECTS, Names::Paths]))]
     value_schema: Option<SchemaName>,
     /// Schema of the keys, in the same forms
     #[arg(long, value_name = "SCHEMA", value_hint = ValueHint::FilePath, help_heading = HEADING)]
+    #[arg(add = Names::AnyOf(&[Names::SUBJECTS, Names::Paths]))]
     key_schema: Option<SchemaName>,
     /// Treat values as binary numbers, as Java's serializers write them
     #[arg(long, value_name = "TYPE", value_parser = type_parser(), conflicts_with = "value_schema", help_heading = HEADING)]
@@ -44,9 +47,11 @@ pub struct RecordSchemaArgs {
     key_type: Option<NumberType>,
     /// Protobuf message of the values [default: the one that the record names, or the first]
     #[arg(long, value_name = "MESSAGE", help_heading = HEADING)]
+    #[arg(add = Names::FreeText)]
     value_message: Option<String>,
     /// Protobuf message of the keys
     #[arg(long, value_name = "MESSAGE", help_heading = HEADING)]
+    #[arg(add = Names::FreeText)]
     key_message: Option<String>,
     /// Also search this directory for the imports of a schema file; may be repeated
     #[arg(short = 'I', long = "include", value_name = "DIR", help_heading = HEADING)]

@@ -8,6 +8,7 @@ use clap::Args;
 use kr_kafka::configs::topic_key;
 
 use crate::context::Context;
+use crate::declaration::{Dash, Names};
 use crate::error::CliError;
 use crate::process::io::Io;
 
@@ -15,10 +16,10 @@ use crate::process::io::Io;
 #[derive(Clone, Debug, Default, Args)]
 pub struct TopicNames {
     /// Topic names; `-` reads them from standard input
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::AsTyped)]
     names: Vec<String>,
     /// Same as TOPIC
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true)]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true, add = Names::TOPICS)]
     topics: Vec<String>,
 }
 
@@ -54,10 +55,10 @@ impl TopicNames {
 #[derive(Clone, Debug, Default, Args)]
 pub struct GroupNames {
     /// Group names; `-` reads them from standard input
-    #[arg(value_name = "GROUP")]
+    #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::AsTyped)]
     names: Vec<String>,
     /// Same as GROUP
-    #[arg(short = 'g', long = "group", value_name = "GROUP", hide = true)]
+    #[arg(short = 'g', long = "group", value_name = "GROUP", hide = true, add = Names::GROUPS)]
     groups: Vec<String>,
 }
 

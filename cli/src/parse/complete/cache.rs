@@ -14,10 +14,10 @@ use std::time::Duration;
 use kr_client::options::service::Service;
 use kr_client::private_file::write_private_unsynced;
 
-use super::kinds::Listing;
 use super::request::request_names;
 use super::typed::TypedCommand;
 use crate::config::Config;
+use crate::declaration::Listing;
 use crate::process::environment::Environment;
 use crate::syntax::completion_scripts::VARIABLE;
 

@@ -8,7 +8,6 @@
 
 mod bash;
 mod cache;
-mod kinds;
 mod line;
 mod names;
 mod request;
@@ -23,6 +22,7 @@ use clap_complete::engine::{PathCompleter, ValueCompleter as _};
 use clap_complete::env::Shells;
 use clap_complete::{ArgValueCompleter, CompletionCandidate};
 
+use crate::declaration::{Listing, Names};
 use crate::error::Exit;
 use crate::output::escape::is_unsafe;
 use crate::parse::tree;
@@ -30,7 +30,6 @@ use crate::process::environment::Environment;
 use crate::process::io::Io;
 use crate::syntax::completion_scripts::VARIABLE;
 use crate::syntax::split_line::option_in;
-use kinds::{Kind, Listing};
 use line::TypedLine;
 use typed::TypedCommand;
 
@@ -124,7 +123,7 @@ fn command_for(words: &[String], later: &[String], environment: &Environment) ->
     let typed =
         TypedCommand::parse(&selection::finished_words(&root, words, later, environment), environment);
     let words = without_values(&root, words).into_iter().map(OsString::from).collect();
-    (with_names(root, &mut Vec::new(), &Arc::new(typed)), words)
+    (with_names(root, &Arc::new(typed)), words)
 }
 
 /// Replaces the finished values and the aliases of options. clap's completion takes a value such as `dev` for a command,
@@ -152,26 +151,27 @@ fn without_values(root: &Command, words: &[String]) -> Vec<String> {
 }
 
 /// Adds completion to all arguments that expect names.
-fn with_names(command: Command, path: &mut Vec<String>, typed: &Arc<TypedCommand>) -> Command {
-    let words = path.join(" ");
+fn with_names(command: Command, typed: &Arc<TypedCommand>) -> Command {
     let command = command.mut_args(|arg| {
-        let Some(kinds) = kinds::of(&words, &arg) else { return arg };
+        let Some(&kind) = arg.get::<Names>() else { return arg };
         let typed = Arc::clone(typed);
-        arg.add(ArgValueCompleter::new(move |current: &OsStr| matching(kinds, current, &typed)))
+        arg.add(ArgValueCompleter::new(move |current: &OsStr| matching(kind, current, &typed)))
     });
-    command.mut_subcommands(|inner| {
-        path.push(inner.get_name().to_owned());
-        let with = with_names(inner, path, typed);
-        path.pop();
-        with
-    })
+    command.mut_subcommands(|inner| with_names(inner, typed))
+}
+
+fn takes_paths(kind: Names) -> bool {
+    match kind {
+        Names::Paths => true,
+        Names::AnyOf(kinds) => kinds.iter().copied().any(takes_paths),
+        _ => false,
+    }
 }
 
 /// Returns the names that start with the typed text. A group named `--all-groups` is offered only where it cannot be
 /// taken for that option.
-fn matching(kinds: &[Kind], current: &OsStr, typed: &TypedCommand) -> Vec<CompletionCandidate> {
-    let takes_paths = kinds.iter().any(|kind| matches!(kind, Kind::Paths));
-    let paths = if takes_paths { PathCompleter::any().complete(current) } else { Vec::new() };
+fn matching(kind: Names, current: &OsStr, typed: &TypedCommand) -> Vec<CompletionCandidate> {
+    let paths = if takes_paths(kind) { PathCompleter::any().complete(current) } else { Vec::new() };
     let Some(current) = current.to_str() else { return paths };
     let are_options_over = typed.words.iter().any(|word| word == "--");
     let is_operand = |name: &str| !name.starts_with('-') || (are_options_over && name != "-");
@@ -179,7 +179,7 @@ fn matching(kinds: &[Kind], current: &OsStr, typed: &TypedCommand) -> Vec<Comple
     if !are_options_over && current.starts_with('-') {
         return paths;
     }
-    let mut names: Vec<String> = kinds.iter().flat_map(|kind| names::of(*kind, current, typed)).collect();
+    let mut names = names::of(kind, current, typed);
     names.retain(|name| name.starts_with(current) && is_operand(name) && !name.contains(is_unsafe));
     names.sort_by(String::cmp);
     names.dedup();

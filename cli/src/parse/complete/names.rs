@@ -1,5 +1,6 @@
 //! Names of each kind, from the tables of `kr`, from local files and from [`super::cache`]. Errors give no names.
 
+use clap::Command;
 use kr_client::admin::{AclOperation, ResourceType};
 use kr_client::journal::Journal;
 use kr_client::options::properties;
@@ -13,63 +14,73 @@ use kr_migrate::timeline::Phase;
 use kr_wire::error_code::ErrorCode;
 
 use super::cache;
-use super::kinds::Kind;
 use super::typed::TypedCommand;
 use crate::config::{Store, store};
+use crate::declaration::Names;
 use crate::output::schemas;
+use crate::parse::tree;
 
 /// Returns the names of a kind that may complete the word `current`. The caller drops those with another start.
-pub(super) fn of(kind: Kind, current: &str, typed: &TypedCommand) -> Vec<String> {
+pub(super) fn of(kind: Names, current: &str, typed: &TypedCommand) -> Vec<String> {
     match kind {
-        Kind::Listed(listing) => cache::names(listing, typed).unwrap_or_default(),
-        Kind::Words(words) => texts(words),
-        Kind::After(start, kind) => match current.strip_prefix(start) {
+        Names::AnyOf(kinds) => kinds.iter().flat_map(|kind| of(*kind, current, typed)).collect(),
+        Names::Listed(listing) => cache::names(listing, typed).unwrap_or_default(),
+        Names::Words(words) => texts(words),
+        Names::After(start, kind) => match current.strip_prefix(start) {
             Some(rest) => of(*kind, rest, typed).iter().map(|name| format!("{start}{name}")).collect(),
             None => vec![start.to_owned()],
         },
-        Kind::Pairs(kind) => match current.split_once('=') {
+        Names::Pairs(kind) => match current.split_once('=') {
             Some((key, _)) => {
                 let before_value = current.trim_end_matches(|c| c != '=' && c != ',');
                 values_of(*kind, key).iter().map(|value| format!("{before_value}{value}")).collect()
             }
             None => of(*kind, current, typed).iter().map(|key| format!("{key}=")).collect(),
         },
-        Kind::Later(kind) if typed.has_values => of(*kind, current, typed),
-        Kind::Later(_) | Kind::Paths => Vec::new(),
-        Kind::Fields => schemas::field_names(&typed.path),
-        Kind::TopicConfigs => texts(TOPIC_KEYS.iter().map(|key| key.name)),
-        Kind::GroupConfigs => texts(GROUP_KEYS.iter().map(|key| key.name)),
-        Kind::BrokerConfigs => texts(broker_keys().map(|key| key.name)),
-        Kind::ClientProperties => texts(properties::known().flat_map(properties::Property::names)),
-        Kind::Quotas => texts(quota::CLIENT_KEYS.into_iter().chain([quota::IP_KEY])),
-        Kind::Features => texts(features::supported().iter().map(|(name, ..)| name)),
-        Kind::Releases => texts(features::releases().map(|(release, _)| release)),
-        Kind::MetadataVersions => texts(features::VERSIONS.iter().map(|version| version.name)),
-        Kind::AclOperations => texts(AclOperation::KNOWN),
-        Kind::ResourceTypes => texts(ResourceType::KNOWN),
-        Kind::Operations => texts(Operation::ALL.iter().map(|operation| operation.name())),
-        Kind::Apis => texts(Api::all().filter(|api| is_served(*api)).map(Api::name)),
-        Kind::Errors => texts(ErrorCode::all().map(ErrorCode::name)),
-        Kind::ChaosFaults => texts(ChaosKind::of_cluster().map(ChaosKind::name)),
-        Kind::ClientFindings => texts(FindingKind::ALL.map(FindingKind::name)),
-        Kind::DoctorChecks => texts(kr_health::checks::checks().map(|check| check.id)),
-        Kind::MigrationChecks => texts(kr_migrate::checks::all().map(|check| check.id)),
-        Kind::MigrationPhases => texts(Phase::ALL.map(Phase::name)),
-        Kind::Contexts => contexts(typed).unwrap_or_default(),
-        Kind::Changes => changes(typed).unwrap_or_default(),
-        Kind::DevClusters | Kind::DevNodes | Kind::DevRacks | Kind::DevUsers | Kind::DevSnapshots => {
+        Names::Later(kind) if typed.has_values => of(*kind, current, typed),
+        Names::FreeText | Names::Later(_) | Names::Paths => Vec::new(),
+        Names::Commands => subcommands(&typed.operands),
+        Names::Fields => schemas::field_names(&typed.path),
+        Names::TopicConfigs => texts(TOPIC_KEYS.iter().map(|key| key.name)),
+        Names::GroupConfigs => texts(GROUP_KEYS.iter().map(|key| key.name)),
+        Names::BrokerConfigs => texts(broker_keys().map(|key| key.name)),
+        Names::ClientProperties => texts(properties::known().flat_map(properties::Property::names)),
+        Names::Properties => {
+            [of(Names::ClientProperties, current, typed), texts(typed.own_properties)].concat()
+        }
+        Names::Quotas => texts(quota::CLIENT_KEYS.into_iter().chain([quota::IP_KEY])),
+        Names::Features => texts(features::supported().iter().map(|(name, ..)| name)),
+        Names::Releases => texts(features::releases().map(|(release, _)| release)),
+        Names::MetadataVersions => texts(features::VERSIONS.iter().map(|version| version.name)),
+        Names::AclOperations => texts(AclOperation::KNOWN),
+        Names::ResourceTypes => texts(ResourceType::KNOWN),
+        Names::Operations => texts(Operation::ALL.iter().map(|operation| operation.name())),
+        Names::Apis => texts(Api::all().filter(|api| is_served(*api)).map(Api::name)),
+        Names::Errors => texts(ErrorCode::all().map(ErrorCode::name)),
+        Names::ChaosFaults => texts(ChaosKind::of_cluster().map(ChaosKind::name)),
+        Names::ClientFindings => texts(FindingKind::ALL.map(FindingKind::name)),
+        Names::DoctorChecks => texts(kr_health::checks::checks().map(|check| check.id)),
+        Names::MigrationChecks => texts(kr_migrate::checks::all().map(|check| check.id)),
+        Names::MigrationPhases => texts(Phase::ALL.map(Phase::name)),
+        Names::Contexts => contexts(typed).unwrap_or_default(),
+        Names::Changes => changes(typed).unwrap_or_default(),
+        Names::DevClusters | Names::DevNodes | Names::DevRacks | Names::DevUsers | Names::DevSnapshots => {
             of_dev_clusters(kind, typed).unwrap_or_default()
         }
     }
 }
 
 /// Returns the values of a key that has only a few.
-fn values_of(kind: Kind, name: &str) -> Vec<String> {
+fn values_of(kind: Names, name: &str) -> Vec<String> {
     const BOOLEANS: [&str; 2] = ["false", "true"];
     let key = match (kind, name) {
-        (Kind::TopicConfigs, _) => TOPIC_KEYS.iter().find(|key| key.name == name),
-        (Kind::GroupConfigs, _) => GROUP_KEYS.iter().find(|key| key.name == name),
-        (Kind::BrokerConfigs, _) => broker_keys().find(|key| key.name == name),
+        (Names::AnyOf(kinds), _) => return kinds.iter().flat_map(|kind| values_of(*kind, name)).collect(),
+        (Names::Properties, _) if name.starts_with("parse.") || name.starts_with("print.") => {
+            return texts(BOOLEANS);
+        }
+        (Names::TopicConfigs, _) => TOPIC_KEYS.iter().find(|key| key.name == name),
+        (Names::GroupConfigs, _) => GROUP_KEYS.iter().find(|key| key.name == name),
+        (Names::BrokerConfigs, _) => broker_keys().find(|key| key.name == name),
         (_, "security.protocol") => return texts(SecurityProtocol::ALL.map(SecurityProtocol::name)),
         (_, "sasl.mechanism" | "sasl.mechanisms") => {
             return texts([
@@ -98,6 +109,14 @@ fn texts(names: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
     names.into_iter().map(|name| name.to_string()).collect()
 }
 
+/// Returns the commands that may follow these words.
+fn subcommands(words: &[String]) -> Vec<String> {
+    let root = tree::full();
+    let parent = words.iter().try_fold(&root, |command, word| command.find_subcommand(word));
+    let commands = parent.into_iter().flat_map(Command::get_subcommands);
+    texts(commands.filter(|command| !command.is_hide_set()).map(Command::get_name))
+}
+
 fn contexts(typed: &TypedCommand) -> Option<Vec<String>> {
     let file = store::path(typed.global.config.as_deref(), &typed.environment)?;
     Some(Store::read(&file, false).ok()?.contexts.into_keys().collect())
@@ -108,18 +127,18 @@ fn changes(typed: &TypedCommand) -> Option<Vec<String>> {
     Some(entries.into_iter().filter(|entry| entry.is_undoable()).map(|entry| entry.id).collect())
 }
 
-fn of_dev_clusters(kind: Kind, typed: &TypedCommand) -> Option<Vec<String>> {
+fn of_dev_clusters(kind: Names, typed: &TypedCommand) -> Option<Vec<String>> {
     let root = typed.environment.clusters_dir()?;
     let name = typed.dev_cluster.as_deref().filter(|name| is_valid_name(name));
     let cluster_dir = name.map(|name| ClusterDir::of(&root, name));
     let state = |cluster_dir: &ClusterDir| cluster_dir.state().ok().flatten();
     Some(match kind {
-        Kind::DevClusters => {
+        Names::DevClusters => {
             ClusterDir::all(&root).iter().filter_map(state).map(|state| state.name).collect()
         }
-        Kind::DevSnapshots => Snapshots::of(&root).names().ok()?,
-        Kind::DevUsers => SecurityDir::of(&cluster_dir?).users().ok()?.into_keys().collect(),
-        Kind::DevRacks => state(&cluster_dir?)?.nodes.into_iter().filter_map(|node| node.rack).collect(),
+        Names::DevSnapshots => Snapshots::of(&root).names().ok()?,
+        Names::DevUsers => SecurityDir::of(&cluster_dir?).users().ok()?.into_keys().collect(),
+        Names::DevRacks => state(&cluster_dir?)?.nodes.into_iter().filter_map(|node| node.rack).collect(),
         _ => texts(state(&cluster_dir?)?.nodes.iter().map(|node| node.id)),
     })
 }

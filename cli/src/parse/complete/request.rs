@@ -8,8 +8,8 @@ use kr_client::{Client, Options};
 use kr_connect::Connect;
 use kr_registry::{Deleted, Registry};
 
-use super::kinds::Listing;
 use crate::config::{Config, SecretResolver};
+use crate::declaration::Listing;
 use crate::output::escape::is_unsafe;
 use crate::process::environment::Environment;
 

@@ -6,6 +6,7 @@ use clap::parser::ValueSource;
 use crate::args::{GlobalArgs, innermost, is_below};
 use crate::config::Config;
 use crate::config::dev_login::{DEFAULT_NAME, NAME_VARIABLE, admin_of};
+use crate::declaration::OwnProperties;
 use crate::parse::tree;
 use crate::process::environment::Environment;
 
@@ -21,6 +22,10 @@ pub(super) struct TypedCommand {
     pub(super) dev_cluster: Option<String>,
     /// True if the command already has an operand or `--topic`.
     pub(super) has_values: bool,
+    /// Values of the positional arguments.
+    pub(super) operands: Vec<String>,
+    /// Keys of `--property` that only this command takes.
+    pub(super) own_properties: &'static [&'static str],
     pub(super) environment: Environment,
 }
 
@@ -35,6 +40,10 @@ impl TypedCommand {
             (arg.is_positional() || arg.get_long() == Some("topic"))
                 && arguments.value_source(arg.get_id().as_str()) == Some(ValueSource::CommandLine)
         });
+
+        let positionals = command.into_iter().flat_map(clap::Command::get_positionals);
+        let operands = positionals.filter_map(|arg| arguments.get_raw(arg.get_id().as_str())).flatten();
+        let own_properties = command.and_then(clap::Command::get::<OwnProperties>).map(|own| own.0);
 
         // If the last words are incomplete, those before them still select the cluster.
         let global = match GlobalArgs::from_arg_matches(&matches) {
@@ -59,6 +68,8 @@ impl TypedCommand {
             global,
             dev_cluster,
             has_values,
+            operands: operands.map(|operand| operand.to_string_lossy().into_owned()).collect(),
+            own_properties: own_properties.unwrap_or_default(),
             environment: environment.clone(),
         }
     }

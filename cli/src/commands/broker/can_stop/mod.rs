@@ -15,6 +15,8 @@ use tokio::time::Instant;
 
 use crate::commands::prelude::*;
 
+declare!("broker can-stop", selects: Cluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr broker can-stop 2
@@ -30,6 +32,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 pub struct CanStopArgs {
     /// Ids of the brokers or controllers that would be stopped together
     #[arg(value_name = "BROKER", required = true, value_delimiter = ',', value_parser = clap::value_parser!(i32).range(0..))]
+    #[arg(add = Names::NODES, add = Dash::PipedNames)]
     nodes: Vec<i32>,
     /// Repeat the check until the answer is yes, at most for this time
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]

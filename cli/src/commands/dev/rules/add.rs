@@ -13,6 +13,8 @@ use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::dev::selector_args::SelectorArgs;
 use crate::commands::prelude::*;
 
+declare!("dev fault add", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr dev fault add --api Produce --topic orders --close after --once
@@ -39,6 +41,7 @@ pub struct AddRuleArgs {
     /// NOT_ENOUGH_REPLICAS_AFTER_APPEND, the records are still written. For the schema registry, an HTTP status or error code
     #[arg(long, value_name = "ERROR", value_parser = parse_error, allow_negative_numbers = true)]
     #[arg(group = "action", help_heading = ACTION)]
+    #[arg(add = Names::Errors)]
     error: Option<FaultAction>,
 
     /// Do the work, and send the response this much later
@@ -71,6 +74,7 @@ pub struct AddRuleArgs {
 
     /// Fire only for this share of the selected requests, such as 10% or 0.1
     #[arg(long, value_name = "SHARE", value_parser = parse_chance, help_heading = LIMITS)]
+    #[arg(add = Names::FreeText)]
     chance: Option<u32>,
 
     /// Seed of --chance; the same seed hits the same positions in the order of requests [default: random]

@@ -4,6 +4,8 @@ use super::row::show_rules;
 use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
+declare!("dev fault list", selects: DevCluster, needs: [], rights: []);
+
 /// Arguments of `kr dev fault list`.
 #[derive(Debug, Args)]
 pub struct ListRulesArgs {

@@ -4,6 +4,8 @@ use super::row::show_rules;
 use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
+declare!("dev fault remove", selects: DevCluster, needs: [], rights: []);
+
 const EXAMPLES: &str = "Examples:
   kr dev fault remove 1 2
   kr dev fault remove --all";
@@ -14,6 +16,7 @@ const EXAMPLES: &str = "Examples:
 pub struct RemoveRulesArgs {
     /// Ids of the rules
     #[arg(value_name = "ID", required_unless_present = "all")]
+    #[arg(add = Names::FreeText, add = Dash::PipedNames)]
     ids: Vec<u64>,
 
     /// Remove all rules

@@ -9,6 +9,8 @@ use super::row::show_rules;
 use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
+declare!("dev fault wait", selects: DevCluster, needs: [], rights: []);
+
 /// Time to wait without `--timeout`.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -23,7 +25,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct WaitForHitsArgs {
     /// Ids of the rules [default: all]
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", add = Names::FreeText, add = Dash::PipedNames)]
     ids: Vec<u64>,
 
     /// Number of hits that each rule must have [default: its --times, or 1]

@@ -16,6 +16,8 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 use crate::output::rows::lag::LagFields;
 
+declare!("group describe", selects: Cluster, needs: [Brokers], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr group describe billing

@@ -32,6 +32,9 @@ use crate::inputs::selection::names::GroupNames;
 use apply::Words;
 use offset_change::ResetRow;
 
+declare!("group reset" | "offset reset", selects: Cluster, needs: [Records], rights: [ReadGroup, ReadTopic]);
+declare!("offset import", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic]);
+
 pub(super) const EXAMPLES: &str = "\
 Examples:
   kr group reset billing --topic orders --to earliest --dry-run
@@ -39,6 +42,11 @@ Examples:
   kr group reset billing --all-topics --to +1 --yes
   kr group reset billing --to group:billing-old
   kr group reset --all-groups --topic orders --to 2026-01-31T12:00:00Z --wait-empty 5m";
+
+const POSITION_NAMES: Names = Names::AnyOf(&[
+    Names::Words(&["earliest", "latest", "current", "file:"]),
+    Names::After("group:", &Names::GROUPS),
+]);
 
 /// Arguments of `kr group reset`.
 #[derive(Debug, Args)]
@@ -48,7 +56,7 @@ pub struct ResetArgs {
     pick: GroupSelection,
     /// New position: earliest, latest, current, OFFSET, +N or -N (relative to the committed offset), TIME, -DURATION,
     /// group:OTHER, file:FILE
-    #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
+    #[arg(long, value_name = "POSITION", allow_hyphen_values = true, add = POSITION_NAMES)]
     to: String,
     #[command(flatten)]
     topics: TopicArgs,
@@ -69,12 +77,13 @@ Examples:
 #[command(after_help = IMPORT_EXAMPLES)]
 pub struct ImportArgs {
     /// File with the offsets; `-` is standard input
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", add = Names::Paths, add = Dash::AsTyped)]
     file: String,
     #[command(flatten)]
     names: GroupNames,
     /// Only import this topic, or some of its partitions; may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
+    #[arg(add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
     /// Wait up to this long for the members of a group to leave
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
@@ -95,6 +104,7 @@ impl From<ImportArgs> for ResetArgs {
 pub struct TopicArgs {
     /// Topic, or some of its partitions (orders:0,2-5); may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
+    #[arg(add = Names::TOPICS)]
     pub topics: Vec<TopicChoice>,
     /// All topics in which the group has committed offsets
     #[arg(long, conflicts_with = "topics")]

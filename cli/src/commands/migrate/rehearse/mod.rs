@@ -18,6 +18,8 @@ use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::ClusterFromMetadata;
 
+declare!("migrate rehearse", selects: Migration, needs: [], rights: []);
+
 const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same cluster id, broker ids, racks, topics, configs,
 users, ACLs and quotas, and no records. Use it with `kr -c rehearsal`, `kr tui` and your own tools, and stop brokers with
 `kr dev stop`. Users, ACLs and quotas are stored and shown, but not enforced: every client has full access. Passwords and
@@ -60,13 +62,14 @@ pub struct RehearseArgs {
     keep: Option<PathBuf>,
     /// Planned controllers as ID@HOST:PORT, separated by commas; the stand-ins get their ids [default: those of the files,
     /// or three]
-    #[arg(long, value_name = "VOTERS", value_delimiter = ',', requires = "kafka")]
+    #[arg(long, value_name = "VOTERS", value_delimiter = ',', requires = "kafka", add = Names::FreeText)]
     voters: Vec<Voter>,
     /// Do not use a network namespace, so that other programs on this machine can connect to the nodes
     #[arg(long, requires = "kafka")]
     no_namespace: bool,
     /// Name of the local cluster; an earlier one with this name is replaced
     #[arg(long, value_name = "NAME", default_value = "rehearsal", conflicts_with = "kafka")]
+    #[arg(add = Names::DevClusters)]
     name: String,
     /// First port; the others follow; 0 selects free ports [default: 9092, or 23100 with --kafka]
     #[arg(long, value_name = "PORT")]

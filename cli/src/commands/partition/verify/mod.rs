@@ -23,6 +23,8 @@ use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
 use compare::{BatchDifferenceRow, BatchRow, ComparisonResult, compare, summarize_batches};
 
+declare!("partition verify", selects: Cluster, needs: [], rights: [DescribeCluster, ReadTopic]);
+
 /// Size of each fetch in bytes.
 const PART_BYTES: i32 = 1 << 20;
 

@@ -28,6 +28,8 @@ use self::sample::{Figures, SampleLimits};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::number::type_parser;
 
+declare!("topic analyze", selects: Cluster, needs: [Records], rights: [ReadTopic]);
+
 /// Number of offsets in the default sample.
 const DEFAULT_OFFSETS: u64 = 100_000;
 
@@ -45,7 +47,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct AnalyzeArgs {
     /// Topic
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     topic: String,
     /// Only these partitions, such as 0,2,4-7
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]

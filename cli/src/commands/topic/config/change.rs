@@ -10,6 +10,13 @@ use crate::change::resource_configs::pairs::{self, PairFileArgs};
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 
+declare!(
+    "topic config set" | "topic config unset" | "topic config append" | "topic config subtract",
+    selects: Cluster,
+    needs: [Quorum, Brokers],
+    rights: [DescribeTopic, AlterTopicConfigs]
+);
+
 /// Examples of `kr topic config set`.
 pub const SET_EXAMPLES: &str = "\
 Examples:
@@ -23,6 +30,8 @@ Examples:
 pub struct PairArgs {
     /// Topics, then KEY=VALUE pairs
     #[arg(value_name = "TOPIC.. KEY=VALUE..", required = true)]
+    #[arg(add = Names::AnyOf(&[Names::TOPICS, Names::Later(&Names::Pairs(&Names::TopicConfigs))]))]
+    #[arg(add = Dash::AsTyped)]
     given: Vec<String>,
     #[command(flatten)]
     file: PairFileArgs,
@@ -38,10 +47,10 @@ Examples:
   kr topic config unset orders -t payments retention.ms cleanup.policy")]
 pub struct UnsetArgs {
     /// Name of the topic; add more with -t
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::AsTyped)]
     topic: String,
     /// Keys to remove
-    #[arg(value_name = "KEY", required = true)]
+    #[arg(value_name = "KEY", required = true, add = Names::TopicConfigs, add = Dash::AsTyped)]
     keys: Vec<String>,
     #[command(flatten)]
     rest: RestArgs,
@@ -50,7 +59,7 @@ pub struct UnsetArgs {
 #[derive(Debug, Args)]
 struct RestArgs {
     /// Another topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC")]
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Treat topics as regular expressions that match whole names
     #[arg(long, conflicts_with = "prefix")]

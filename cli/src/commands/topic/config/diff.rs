@@ -9,6 +9,8 @@ use kr_ops::config::key_change::fallback;
 use super::topic_override;
 use crate::commands::prelude::*;
 
+declare!("topic config diff", selects: Cluster, needs: [], rights: [DescribeTopic, DescribeTopicConfigs]);
+
 /// Arguments of `kr topic config diff`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -17,10 +19,10 @@ Examples:
   kr topic config diff orders orders-copy")]
 pub struct DiffArgs {
     /// Name of the topic
-    #[arg(value_name = "TOPIC")]
+    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     topic: String,
     /// Topic to compare with [default: the defaults of the cluster]
-    #[arg(value_name = "OTHER")]
+    #[arg(value_name = "OTHER", add = Names::TOPICS, add = Dash::AsTyped)]
     other: Option<String>,
 }
 

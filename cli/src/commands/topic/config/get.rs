@@ -6,15 +6,20 @@ use kr_ops::config::unknown_key;
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 
+declare!("topic config get", selects: Cluster, needs: [], rights: [DescribeTopic, DescribeTopicConfigs]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic config get orders
   kr topic config get orders --all -o wide
   kr topic config get orders payments retention.ms";
 
+const TOPICS_THEN_KEYS: Names = Names::AnyOf(&[Names::TOPICS, Names::Later(&Names::TopicConfigs)]);
+
 /// Arguments of `kr topic config get`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("names", |names| names.add(TOPICS_THEN_KEYS)))]
 pub struct GetArgs {
     #[command(flatten)]
     topics: TopicSelection,
@@ -22,7 +27,7 @@ pub struct GetArgs {
     #[arg(long)]
     all: bool,
     /// Only show this key, even if it has its default value; may be repeated
-    #[arg(short = 'k', long = "key", value_name = "KEY", value_delimiter = ',')]
+    #[arg(short = 'k', long = "key", value_name = "KEY", value_delimiter = ',', add = Names::TopicConfigs)]
     keys: Vec<String>,
 }
 

@@ -16,6 +16,13 @@ use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::TopicNames;
 
+declare!(
+    "topic create",
+    selects: Cluster,
+    needs: [Brokers],
+    rights: [DescribeTopic if like, DescribeTopicConfigs if like, CreateTopic]
+);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic create orders -p 6 -r 3 -C retention.ms=86400000
@@ -38,17 +45,19 @@ pub struct CreateArgs {
     replication_factor: Option<i16>,
     /// Set a topic config; may be repeated
     #[arg(short = 'C', long = "config-entry", alias = "topic-config", value_name = "KEY=VALUE")]
-    #[arg(value_parser = topic_config)]
+    #[arg(value_parser = topic_config, add = Names::Pairs(&Names::TopicConfigs))]
     configs: Vec<(String, String)>,
     /// Brokers of each partition, preferred leader first, such as 1:2:3,2:3:1
     #[arg(long, value_name = "BROKERS", conflicts_with_all = ["partitions", "replication_factor"])]
+    #[arg(add = Names::FreeText)]
     assign: Option<String>,
     /// Copy partitions, replicas and configs of this topic, unless other options set them
-    #[arg(long, value_name = "TOPIC", conflicts_with = "assign")]
+    #[arg(long, value_name = "TOPIC", conflicts_with = "assign", add = Names::TOPICS)]
     like: Option<String>,
     /// Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster
     /// file; or the output of `kr topic describe`
     #[arg(long = "file", value_name = "FILE", conflicts_with_all = ["partitions", "replication_factor", "assign", "like"])]
+    #[arg(add = Names::Paths)]
     from_file: Option<String>,
     /// Succeed if the topic already exists, even with other settings
     #[arg(long)]

@@ -24,6 +24,8 @@ use crate::output::rows::acl::AclRow;
 use crate::output::rows::partition::{PartitionRow, partitions_table};
 use crate::output::rows::producer::{self, ProducerRow};
 
+declare!("topic describe", selects: Cluster, needs: [Quorum, Brokers], rights: []);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic describe orders
@@ -38,7 +40,7 @@ pub struct DescribeArgs {
     #[command(flatten)]
     topics: TopicSelection,
     /// Describe the topic with this id; may be repeated
-    #[arg(long = "id", value_name = "ID", conflicts_with_all = ["regex", "prefix"])]
+    #[arg(long = "id", value_name = "ID", conflicts_with_all = ["regex", "prefix"], add = Names::FreeText)]
     ids: Vec<String>,
     /// Parts to show, separated by commas [default: summary,configs,partitions]
     #[arg(long = "section", value_name = "SECTIONS", value_enum, value_delimiter = ',')]

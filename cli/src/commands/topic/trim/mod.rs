@@ -22,6 +22,8 @@ use crate::inputs::files::read_text;
 use crate::inputs::selection::topics::{TopicSelection, refuse_internal};
 use target::Target;
 
+declare!("topic trim", selects: Cluster, needs: [], rights: [DeleteTopic]);
+
 const EXAMPLES: &str = "\
 Examples:
   kr topic trim orders --to -7d --dry-run
@@ -37,12 +39,14 @@ pub struct TrimArgs {
     topics: TopicSelection,
     /// Delete all records before this position: an offset, a time (date, RFC 3339, -7d, @UNIX), or end for all records
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, required_unless_present = "from_file")]
+    #[arg(add = Names::Words(&["end"]))]
     to: Option<String>,
     /// Only trim these partitions, such as 0,2,4-7
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Option<PartitionSet>,
     /// Read partitions and offsets from a JSON file of kafka-delete-records
     #[arg(long = "file", value_name = "FILE", alias = "offset-json-file", conflicts_with_all = ["to", "partitions"])]
+    #[arg(add = Names::Paths)]
     from_file: Option<String>,
     /// Allow Kafka's internal topics
     #[arg(long)]

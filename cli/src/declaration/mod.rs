@@ -1,0 +1,19 @@
+//! Facts that a command declares in its own file, for hints, denials, early requests, completion and pipes.
+//!
+//! ```text
+//! declare!("topic create", selects: Cluster, needs: [Brokers], rights: [DescribeTopic if like, CreateTopic]);
+//!
+//! #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
+//! topic: String,
+//! ```
+//!
+//! `cli/tests/it/declarations.rs` reports each command and argument that lacks its declaration.
+
+mod argument;
+mod command;
+mod right;
+
+pub use argument::{Dash, Listing, Names, OwnProperties};
+pub(crate) use command::declare;
+pub use command::{Declaration, Need, NeededRight, Selects};
+pub use right::Right;
