@@ -18,6 +18,7 @@ from waiting import Background, run, until
 
 _MANUAL = {path.stem: path for path in (pathlib.Path(__file__).parents[3] / "man").glob("kr-*.1")}
 _COMMANDS = {page for page in _MANUAL if not any(other.startswith(f"{page}-") for other in _MANUAL)}
+_CONTRACT = pathlib.Path(__file__).parents[3] / "cli/tests/it/contract/rows.rs"
 _EVERYTHING = "-t * -g * --txn *"
 # Options of `kr acl add` for each user.
 _USERS = {
@@ -49,6 +50,18 @@ def page_of(words):
     """Returns the name of the manual page of a command line, or None if help does not show the command."""
     pages = ("-".join(["kr", *words[:depth]]) for depth in (4, 3, 2, 1))
     return next((page for page in pages if page in _COMMANDS), None)
+
+
+def lines_of_contract(*effects):
+    """Returns lines from the contract tests for the commands with these effects that `rights_commands` does not mention."""
+    rows = re.findall(r'row\(\s*"(.*?)",\s*(\w+),\s*"(.*?)"', _CONTRACT.read_text())
+    listed = {page_of(line.split()) for line in [*READS, *CHANGES]}
+    unlisted = {page for page in _COMMANDS - listed if not page.startswith(NOT_COVERED)}
+    return [f"{command} {args}" for command, effect, args in rows if effect in effects and page_of(command.split()) in unlisted]
+
+
+_READS = READS + lines_of_contract("Reads")
+_CHANGES = CHANGES + lines_of_contract("Changes", "LosesData")
 
 
 def leaves(value, path=()):
@@ -195,15 +208,15 @@ class PartialRights(unittest.TestCase):
                     self.assertEqual({}, answer.differences(before, after), answer.text)
 
     def test_reading_commands(self):
-        for line in READS:
+        for line in _READS:
             self.check_answers(line)
 
     def test_dry_runs(self):
-        for line in CHANGES:
+        for line in _CHANGES:
             self.check_answers(f"{line} --dry-run")
 
     def test_denied_changes_name_the_right(self):
-        for line in CHANGES:
+        for line in _CHANGES:
             with self.subTest(line=line):
                 answer = self.answer(f"{line} --yes", "observer")
                 if not answer.rights:
@@ -257,5 +270,5 @@ class PartialRights(unittest.TestCase):
             self.assertEqual(is_allowed, self.answer("topic offsets spare", "newcomer").code == 0, rule)
 
     def test_every_command_is_covered(self):
-        covered = {page_of(line.split()) for line in [*READS, *CHANGES, "produce", "tui"]}
+        covered = {page_of(line.split()) for line in [*_READS, *_CHANGES, *lines_of_contract("Local"), "produce", "tui"]}
         self.assertEqual(set(), {page for page in _COMMANDS - covered if not page.startswith(NOT_COVERED)})
