@@ -95,7 +95,7 @@ fn partitions_without_replica_lists_are_judged_exported_and_applied() {
     service.done("copy --from-archive orders.kra --verify");
 
     let (code, printed) = service.run("broker can-stop 1");
-    assert_ne!(code, 0);
+    assert_eq!(code, 1, "{printed}");
     assert!(printed.contains("does not list the replicas"), "{printed}");
 }
 
