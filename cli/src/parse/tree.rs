@@ -2,7 +2,7 @@
 //! commands of a kind have in common.
 
 use std::ffi::OsString;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
@@ -22,7 +22,6 @@ const VERSION: [&str; 2] = ["--version", "-V"];
 ///
 /// Returns clap's errors, which include requests for help and the version.
 pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
-    static IS_FIRST: AtomicBool = AtomicBool::new(true);
     // Building all commands would take a fifth of the time that a dev cluster needs to start. Errors and help need them.
     if let Some(Ok(parsed)) =
         only_named_command(words).map(|root| parse_exactly(&mut for_line(root, words), words))
@@ -36,11 +35,19 @@ pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
         _ => for_line(Cli::command(), words),
     };
     let parsed = parse_with(&mut tree, words);
-    // Dropping the tree takes as long as building it, and most processes parse only one line.
-    if IS_FIRST.swap(false, Ordering::Relaxed) {
+    discard(tree);
+    parsed
+}
+
+/// Leaks the first trees of a process. Dropping one takes as long as building it, and most processes parse only one line.
+fn discard(tree: Command) {
+    /// Trees for one line: that of its noun, and the whole tree.
+    const LEAKED_MAX: usize = 2;
+    static DISCARDED: AtomicUsize = AtomicUsize::new(0);
+
+    if DISCARDED.fetch_add(1, Ordering::Relaxed) < LEAKED_MAX {
         std::mem::forget(tree);
     }
-    parsed
 }
 
 /// Returns a root with one command, if the line begins with a common one.
@@ -65,7 +72,9 @@ fn only_named_command(words: &[OsString]) -> Option<Command> {
     let (name, augment) = COMMON.into_iter().find(|(name, _)| first == name)?;
     let mut command = augment(Command::new(name));
     if command.has_subcommands() {
-        command = Command::new(name).subcommand(command.find_subcommand(words.get(2)?)?.clone());
+        let verb = std::mem::take(command.find_subcommand_mut(words.get(2)?)?);
+        discard(command);
+        command = Command::new(name).subcommand(verb);
     }
     Some(GlobalArgs::augment_args(Command::new("kr")).subcommand(command))
 }
@@ -115,7 +124,7 @@ fn for_line(root: Command, words: &[OsString]) -> Command {
         let mut names = std::iter::once(command.get_name()).chain(command.get_all_aliases());
         names.any(|name| words.iter().any(|word| word == name))
     };
-    let root = with_other_names_of_context(root);
+    let root = with_other_names_of_context(root, is_named);
     let globals = global_options(&root);
     root.mut_subcommands(|inner| {
         if !is_named(&inner) {
@@ -128,7 +137,7 @@ fn for_line(root: Command, words: &[OsString]) -> Command {
 
 /// Returns the tree with all commands and their common options.
 pub fn full() -> Command {
-    let root = with_other_names_of_context(Cli::command());
+    let root = with_other_names_of_context(Cli::command(), |_| true);
     let globals = global_options(&root);
     finish(root, &mut Vec::new(), &globals)
 }
@@ -155,11 +164,11 @@ fn hide_unused_options(command: Command, path: &str, globals: &[Arg]) -> Command
 /// name.
 const OTHER_NAMES: [&str; 2] = ["profile", "cluster"];
 
-fn with_other_names_of_context(root: Command) -> Command {
+fn with_other_names_of_context(root: Command, is_needed: impl Fn(&Command) -> bool) -> Command {
     let context = root.get_arguments().find(|arg| arg.get_id() == "context").cloned();
     let Some(context) = context else { return root };
     let root = root.mut_arg("context", |arg| arg.aliases(OTHER_NAMES));
-    root.mut_subcommands(|inner| keep_own_names(inner, &context))
+    root.mut_subcommands(|inner| if is_needed(&inner) { keep_own_names(inner, &context) } else { inner })
 }
 
 /// Makes sure that the other names of `--context` do not conflict with options of the command: a command with such an
