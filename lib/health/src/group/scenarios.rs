@@ -288,7 +288,7 @@ fn watched_group_is_stuck_only_after_it_was_compared() {
     assert_eq!(finding.members, ["a"]);
     let [.., later] =
         [150, 200, 250].map(|second| group.see(second, "Stable", vec![member("a", &[0])], &[90]));
-    assert_eq!(later.findings()[0].what, "1 partition: no progress for at least 2m");
+    assert_eq!(later.findings()[0].what, "1 partition: no progress for at least 2m30s");
     assert_eq!(
         finding.evidence,
         [
