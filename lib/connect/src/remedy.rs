@@ -10,10 +10,19 @@ const POLL_RECORDS: usize = 500;
 impl Summary {
     /// Returns the steps that repair the failure, with commands in backticks.
     pub fn remedy(&self) -> Vec<String> {
+        self.steps(format!("solve the cause; `kr connect describe {}` shows the trace", operand(&self.name)))
+    }
+
+    /// Like [`Summary::remedy`], for a reader who already sees the trace.
+    pub fn remedy_below_trace(&self) -> Vec<String> {
+        self.steps("solve the cause that the trace shows".to_owned())
+    }
+
+    fn steps(&self, solve_cause: String) -> Vec<String> {
         let name = operand(&self.name);
         let Some(group) = self.group.as_ref().filter(|_| self.has_unreadable_record) else {
             return vec![
-                format!("solve the cause; `kr connect describe {name}` shows the trace"),
+                solve_cause,
                 format!("run `kr connect restart {name}`, because Connect restarts no failed task"),
             ];
         };

@@ -171,7 +171,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     }
 
     let failed = connectors.iter().find(|connector| connector.state() == State::Failed);
-    let remedy = failed.map(|connector| connector.summary().remedy()).unwrap_or_default();
+    let remedy = failed.map(|connector| connector.summary().remedy_below_trace()).unwrap_or_default();
 
     let client = client_for_lag(&connect, context).await;
     for connector in connectors {

@@ -111,6 +111,7 @@ fn describe_shows_the_trace_without_secrets() {
     project.add("bank", json!({"pin": SECRET}));
     project.expect("connect describe archive bank", 0, "ConnectException: login (hidden)\n    at Task.start");
     project.expect("connect describe archive -o json", 0, "\"group\": \"connect-archive\"");
+    assert!(!project.run("connect describe archive").stderr.contains("`kr connect describe"));
     project.expect("connect describe archve", 1, "there is no connector \"archve\"");
     project.expect("connect plugins", 0, "FileStreamSinkConnector  sink");
 }
