@@ -9,26 +9,34 @@ use kr_ops::acl::principal;
 use crate::declaration::Names;
 use crate::error::CliError;
 
+// Heading in the help.
+const RESOURCES: &str = "Resources";
+
 /// Resources by type and name.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ResourceArgs {
     /// Topic; `*` is every topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "NAME", add = Names::TOPICS)]
+    #[arg(short = 't', long = "topic", value_name = "NAME", help_heading = RESOURCES)]
+    #[arg(add = Names::TOPICS)]
     topics: Vec<String>,
     /// Consumer group
-    #[arg(short = 'g', long = "group", value_name = "NAME", add = Names::GROUPS)]
+    #[arg(short = 'g', long = "group", value_name = "NAME", help_heading = RESOURCES)]
+    #[arg(add = Names::GROUPS)]
     groups: Vec<String>,
     /// The cluster itself
-    #[arg(long)]
+    #[arg(long, help_heading = RESOURCES)]
     cluster: bool,
     /// Transactional id
-    #[arg(long = "transactional-id", value_name = "ID", add = Names::TRANSACTIONS)]
+    #[arg(long = "transactional-id", value_name = "ID", help_heading = RESOURCES)]
+    #[arg(add = Names::TRANSACTIONS)]
     transactional_ids: Vec<String>,
     /// Delegation token
-    #[arg(long = "token", alias = "delegation-token", value_name = "ID", add = Names::TOKENS)]
+    #[arg(long = "token", alias = "delegation-token", value_name = "ID", help_heading = RESOURCES)]
+    #[arg(add = Names::TOKENS)]
     tokens: Vec<String>,
     /// User, for operations on the user's delegation tokens: NAME or User:NAME
-    #[arg(long = "user", alias = "user-principal", value_name = "PRINCIPAL", add = Names::PRINCIPALS)]
+    #[arg(long = "user", alias = "user-principal", value_name = "PRINCIPAL", help_heading = RESOURCES)]
+    #[arg(add = Names::PRINCIPALS)]
     users: Vec<String>,
 }
 
@@ -105,7 +113,7 @@ pub struct RuleArgs {
     #[command(flatten)]
     resources: ResourceArgs,
     /// Match all resources whose name starts with the given name
-    #[arg(long)]
+    #[arg(long, help_heading = RESOURCES)]
     prefix: bool,
     /// IP address or subnet of the client; may be repeated [default: *]
     #[arg(long = "host", aliases = ["allow-host", "deny-host"], value_name = "ADDRESS")]
@@ -242,13 +250,15 @@ pub struct FilterArgs {
     #[command(flatten)]
     resources: ResourceArgs,
     /// Only ACLs for this type of resource
-    #[arg(long = "type", value_name = "TYPE", add = Names::ResourceTypes)]
+    #[arg(long = "type", value_name = "TYPE", help_heading = RESOURCES)]
+    #[arg(add = Names::ResourceTypes)]
     types: Vec<ResourceType>,
     /// Pattern type of the resource names
     #[arg(long, alias = "resource-pattern-type", value_enum, conflicts_with = "prefix")]
+    #[arg(help_heading = RESOURCES)]
     pattern: Option<Pattern>,
     /// Only ACLs for name prefixes; same as --pattern prefixed
-    #[arg(long)]
+    #[arg(long, help_heading = RESOURCES)]
     prefix: bool,
     /// Only ACLs for this client address
     #[arg(long = "host", value_name = "ADDRESS")]

@@ -55,6 +55,11 @@ declare!(
 /// Number of records that `kr tail` prints first.
 const TAIL: usize = 10;
 
+// Headings in the help.
+const READING: &str = "Reading";
+const GROUPS: &str = "Groups";
+const PRINTING: &str = "Printing";
+
 /// Arguments of `kr consume` and `kr tail`.
 #[derive(Debug, Default, Args)]
 #[command(after_help = AFTER_HELP, after_long_help = after_long_help())]
@@ -67,7 +72,7 @@ pub struct ConsumeArgs {
     #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true, add = Names::TOPICS)]
     pub(super) topics: Vec<String>,
     /// Treat names as regular expressions that match whole names; topics created later are not included
-    #[arg(long)]
+    #[arg(long, help_heading = READING)]
     pub(super) regex: bool,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", conflicts_with = "group")]
@@ -85,31 +90,34 @@ pub struct ConsumeArgs {
     #[arg(long, alias = "last", value_name = "N", conflicts_with_all = ["offset", "group"])]
     pub(super) tail: Option<usize>,
     /// Only print the newest value of each key; deleted keys are left out, except with -Z
-    #[arg(long, conflicts_with_all = ["tail", "group", "share"])]
+    #[arg(long, conflicts_with_all = ["tail", "group", "share"], help_heading = READING)]
     pub(super) latest_per_key: bool,
     /// Stop after N records
     #[arg(short = 'n', long = "limit", value_name = "N")]
     pub(super) count: Option<u64>,
     /// Stop reading each partition after N records
-    #[arg(long, value_name = "N", conflicts_with = "group")]
+    #[arg(long, value_name = "N", conflicts_with = "group", help_heading = READING)]
     pub(super) per_partition: Option<u64>,
     /// Keep running and print new records as they arrive
     #[arg(short = 'F', long)]
     pub(super) follow: bool,
     /// Join this consumer group and start at its committed offsets
-    #[arg(short = 'g', long, value_name = "GROUP", add = Names::GROUPS)]
+    #[arg(short = 'g', long, value_name = "GROUP", help_heading = GROUPS)]
+    #[arg(add = Names::GROUPS)]
     pub(super) group: Option<String>,
     /// Commit the offsets of printed records
-    #[arg(long, requires = "group")]
+    #[arg(long, requires = "group", help_heading = GROUPS)]
     pub(super) commit: bool,
     /// Join as a static member with this group.instance.id, which keeps its partitions during a short absence
-    #[arg(long, value_name = "ID", requires = "group", add = Names::FreeText)]
+    #[arg(long, value_name = "ID", requires = "group", help_heading = GROUPS)]
+    #[arg(add = Names::FreeText)]
     pub(super) instance_id: Option<String>,
     /// Join this share group, which gives each record to one of its members
-    #[arg(long, value_name = "GROUP", conflicts_with_all = NOT_SHARED, add = Names::GROUPS)]
+    #[arg(long, value_name = "GROUP", conflicts_with_all = NOT_SHARED, help_heading = GROUPS)]
+    #[arg(add = Names::GROUPS)]
     pub(super) share: Option<String>,
     /// Acknowledgement of printed records in a share group
-    #[arg(long, value_enum, value_name = "TYPE", default_value_t, requires = "share")]
+    #[arg(long, value_enum, value_name = "TYPE", default_value_t, requires = "share", help_heading = GROUPS)]
     pub(super) ack: share::Ack,
     /// Only print records that match, such as `key == "a" && value.amount > 10`
     #[arg(long = "where", value_name = "EXPR")]
@@ -118,7 +126,7 @@ pub struct ConsumeArgs {
     #[arg(long, value_name = "KEY", allow_negative_numbers = true, add = Names::FreeText)]
     pub(super) key: Option<String>,
     /// Partitioner of the producer that wrote the --key; random searches all partitions
-    #[arg(long, value_enum, value_name = "NAME", default_value_t, requires = "key")]
+    #[arg(long, value_enum, value_name = "NAME", default_value_t, requires = "key", help_heading = READING)]
     pub(super) partitioner: PartitionerArg,
     /// Format of a record; --help lists its tokens
     #[arg(short = 'f', long = "format", value_name = "FORMAT", conflicts_with_all = ["json", "output"])]
@@ -127,31 +135,32 @@ pub struct ConsumeArgs {
     #[arg(short = 'J', long = "json")]
     pub(super) json: bool,
     /// Output format: value or json
-    #[arg(long, value_enum, value_name = "FORMAT")]
+    #[arg(long, value_enum, value_name = "FORMAT", help_heading = PRINTING)]
     pub(super) output: Option<RecordFormat>,
     /// In JSON output, embed keys and values that are JSON themselves
-    #[arg(long)]
+    #[arg(long, help_heading = PRINTING)]
     pub(super) json_values: bool,
     /// Omit values
-    #[arg(long)]
+    #[arg(long, help_heading = PRINTING)]
     pub(super) no_value: bool,
     /// Omit keys and values
-    #[arg(long)]
+    #[arg(long, help_heading = PRINTING)]
     pub(super) headers_only: bool,
     /// Cut keys and values after this many bytes
-    #[arg(long, value_name = "BYTES", conflicts_with = "json")]
+    #[arg(long, value_name = "BYTES", conflicts_with = "json", help_heading = PRINTING)]
     pub(super) truncate: Option<usize>,
     /// Print NULL for missing keys and values
-    #[arg(short = 'Z', long = "show-null")]
+    #[arg(short = 'Z', long = "show-null", help_heading = PRINTING)]
     pub(super) shows_null: bool,
     /// Include records of open and aborted transactions
-    #[arg(long)]
+    #[arg(long, help_heading = READING)]
     pub(super) uncommitted: bool,
     /// Read from replicas in this rack if possible
-    #[arg(long, value_name = "RACK", add = Names::FreeText)]
+    #[arg(long, value_name = "RACK", help_heading = READING)]
+    #[arg(add = Names::FreeText)]
     pub(super) rack: Option<String>,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
-    #[arg(long, value_name = "RATE", value_parser = parse_rate)]
+    #[arg(long, value_name = "RATE", value_parser = parse_rate, help_heading = READING)]
     pub(super) rate: Option<Rate>,
     /// Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
     #[arg(long, help_heading = HEADING)]

@@ -11,25 +11,29 @@ const ALL: &str = "all";
 /// Value of `--faults` that leaves only the restarts.
 const NONE: &str = "none";
 
+// Heading in the help.
+const FAULTS: &str = "Random faults";
+
 /// Options for a random schedule of faults.
 #[derive(Debug, Args)]
 pub(super) struct ChaosArgs {
     /// Inject random faults that a correct application survives, and print their seed and schedule
-    #[arg(long)]
+    #[arg(long, help_heading = FAULTS)]
     chaos: bool,
 
     /// Repeat the schedule of this seed [default: random]
-    #[arg(long, value_name = "NUMBER", requires = "chaos")]
+    #[arg(long, value_name = "NUMBER", requires = "chaos", help_heading = FAULTS)]
     seed: Option<u64>,
 
     /// Only inject these kinds of faults; `reject` fails a write with an error that clients do not retry [default: all
     /// but reject]
     #[arg(long, value_name = "KINDS", value_delimiter = ',', requires = "chaos", add = Names::ChaosFaults)]
     #[arg(value_parser = PossibleValuesParser::new(ChaosKind::of_cluster().map(ChaosKind::name).chain([ALL, NONE])))]
+    #[arg(help_heading = FAULTS)]
     faults: Vec<String>,
 
     /// Also kill the command and all its processes with SIGKILL, and start it again, up to this many times
-    #[arg(long, value_name = "NUMBER", requires = "chaos")]
+    #[arg(long, value_name = "NUMBER", requires = "chaos", help_heading = FAULTS)]
     restarts: Option<u16>,
 }
 

@@ -10,16 +10,19 @@ use super::set_option::Property;
 use super::transfer::interchange_error;
 use crate::commands::prelude::*;
 
+// Heading in the help.
+pub(super) const EXISTING: &str = "Existing settings and data";
+
 /// Sources of broker properties besides `--set`.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ForeignSettingsArgs {
     /// Take the properties of every node from a server.properties, an env file or a Compose file, except ids,
     /// directories, listeners and logins; may be repeated
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = EXISTING)]
     pub(super) server_properties: Vec<PathBuf>,
 
     /// Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
-    #[arg(long)]
+    #[arg(long, help_heading = EXISTING)]
     from_env: bool,
 }
 

@@ -7,23 +7,26 @@ use kr_kafka::quota::ENFORCE_QUOTAS;
 
 use crate::commands::prelude::*;
 
+// Heading in the help.
+const SECURITY: &str = "Security";
+
 /// Security options of a cluster.
 #[derive(Clone, Debug, Default, Args)]
 pub struct SecurityArgs {
     /// Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
-    #[arg(long, value_enum, value_name = "MODE")]
+    #[arg(long, value_enum, value_name = "MODE", help_heading = SECURITY)]
     secure: Option<SecureArg>,
 
     /// Give the brokers a certificate that clients must reject, until the cluster stops
-    #[arg(long, value_enum, value_name = "DEFECT")]
+    #[arg(long, value_enum, value_name = "DEFECT", help_heading = SECURITY)]
     wrong_certificate: Option<DefectArg>,
 
     /// Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
-    #[arg(long)]
+    #[arg(long, help_heading = SECURITY)]
     learn_acls: bool,
 
     /// Enforce quotas and replication throttles, as a secured cluster does
-    #[arg(long)]
+    #[arg(long, help_heading = SECURITY)]
     enforce_quotas: bool,
 }
 

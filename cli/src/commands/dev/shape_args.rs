@@ -10,7 +10,7 @@ use kr_devcluster::{
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, split_name_and_level};
 use kr_maps::CollectMap;
 
-use super::foreign_settings::ForeignSettingsArgs;
+use super::foreign_settings::{EXISTING, ForeignSettingsArgs};
 use super::registry_args::RegistryArgs;
 use super::security_args::SecurityArgs;
 use super::set_option::{self, Property};
@@ -20,6 +20,10 @@ use crate::inputs::selection::brokers::BrokerSet;
 /// Property that a cluster from an import or a snapshot sets to a long time, so that it keeps old records.
 const RETENTION_CHECK: &str = "log.retention.check.interval.ms";
 
+// Headings in the help.
+const NODES: &str = "Nodes and metadata";
+pub(super) const NETWORK: &str = "Containers and other machines";
+
 /// Nodes, addresses and settings of a cluster.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ShapeArgs {
@@ -28,65 +32,72 @@ pub struct ShapeArgs {
     pub nodes: Option<u32>,
 
     /// Number of controllers [default: 3, or 1 with fewer than 3 brokers]
-    #[arg(long, value_name = "COUNT")]
+    #[arg(long, value_name = "COUNT", help_heading = NODES)]
     pub controllers: Option<u32>,
 
     /// Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    #[arg(long, value_enum, value_name = "LAYOUT")]
+    #[arg(long, value_enum, value_name = "LAYOUT", help_heading = NODES)]
     pub roles: Option<RolesArg>,
 
     /// Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
-    #[arg(long, value_name = "IDS", add = Names::FreeText)]
+    #[arg(long, value_name = "IDS", help_heading = NODES)]
+    #[arg(add = Names::FreeText)]
     pub node_ids: Option<BrokerSet>,
 
     /// Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
-    #[arg(long, value_name = "IDS", add = Names::FreeText)]
+    #[arg(long, value_name = "IDS", help_heading = NODES)]
+    #[arg(add = Names::FreeText)]
     pub controller_ids: Option<BrokerSet>,
 
     /// Id of a new cluster [default: a random one]
     #[arg(long, value_name = "ID", value_parser = parse_cluster_id, allow_hyphen_values = true, conflicts_with = "snapshot")]
+    #[arg(help_heading = NODES)]
     #[arg(add = Names::FreeText)]
     pub cluster_id: Option<String>,
 
     /// Kind of metadata quorum of a new cluster [default: static]
-    #[arg(long, value_enum, value_name = "KIND")]
+    #[arg(long, value_enum, value_name = "KIND", help_heading = NODES)]
     pub quorum: Option<QuorumArg>,
 
     /// Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default:
     /// the latest]
     #[arg(long, value_name = "VERSION", value_parser = |text: &str| parse_feature_level(METADATA_VERSION, text))]
+    #[arg(help_heading = NODES)]
     #[arg(add = Names::MetadataVersions)]
     pub metadata_version: Option<i16>,
 
     /// Level of a feature in a new cluster, such as group.version=0; may be repeated
-    #[arg(long = "feature", value_name = "NAME=LEVEL", value_parser = feature_level)]
+    #[arg(long = "feature", value_name = "NAME=LEVEL", value_parser = feature_level, help_heading = NODES)]
     #[arg(add = Names::Pairs(&Names::Features))]
     pub features: Vec<(String, i16)>,
 
     /// Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
-    #[arg(long, value_name = "SNAPSHOT", add = Names::DevSnapshots)]
+    #[arg(long, value_name = "SNAPSHOT", help_heading = EXISTING)]
+    #[arg(add = Names::DevSnapshots)]
     pub snapshot: Option<String>,
 
     /// Number of log directories of each broker [default: 1]
-    #[arg(long, value_name = "COUNT")]
+    #[arg(long, value_name = "COUNT", help_heading = NODES)]
     pub log_dirs: Option<u32>,
 
     /// Rack names, assigned to the brokers in turn
-    #[arg(long, value_name = "RACK,...", value_delimiter = ',', add = Names::FreeText)]
+    #[arg(long, value_name = "RACK,...", value_delimiter = ',', help_heading = NODES)]
+    #[arg(add = Names::FreeText)]
     pub racks: Vec<String>,
 
     /// Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address.
     /// Without --secure, anyone who can reach the cluster has full access
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", help_heading = NETWORK)]
     pub listen: Option<IpAddr>,
 
     /// Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default:
     /// the address that the client connected to]
-    #[arg(long, value_name = "HOST[:PORT]", add = Names::FreeText)]
+    #[arg(long, value_name = "HOST[:PORT]", help_heading = NETWORK)]
+    #[arg(add = Names::FreeText)]
     pub advertise: Option<AdvertisedAddress>,
 
     /// Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    #[arg(long, value_enum, value_name = "PROFILE")]
+    #[arg(long, value_enum, value_name = "PROFILE", help_heading = NODES)]
     pub profile: Option<ProfileArg>,
 
     /// Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or

@@ -11,12 +11,13 @@ use super::clusters::{NameArgs, READY_TIMEOUT, existing, ready_timeout, running,
 use super::container;
 use super::detach;
 use super::foreground::StatusLine;
+use super::foreign_settings::EXISTING;
 use super::launch::{Launch, abandon, serve, start};
 use super::other_target::warn_of_other_target;
 use super::ready::ReadyCluster;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
 use super::set_option::warn_of_visible_secrets;
-use super::shape_args::ShapeArgs;
+use super::shape_args::{NETWORK, ShapeArgs};
 use super::status::warn_of_offline_partitions;
 use crate::commands::prelude::*;
 use crate::config::register_dev_context;
@@ -41,7 +42,7 @@ pub struct UpArgs {
 
     /// Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot,
     /// such as `kr migrate dry-run --out` writes
-    #[arg(long, value_name = "FILE", conflicts_with = "snapshot")]
+    #[arg(long, value_name = "FILE", conflicts_with = "snapshot", help_heading = EXISTING)]
     pub metadata: Option<PathBuf>,
 
     /// Id of the cluster that the snapshot comes from; the new cluster gets the same id
@@ -50,7 +51,7 @@ pub struct UpArgs {
 
     /// Take the place of the broker in a Kafka image: use all KAFKA_* variables and CLUSTER_ID, listen on every
     /// address, and keep no settings of earlier starts
-    #[arg(long, conflicts_with_all = ["snapshot", "metadata", "from_env"])]
+    #[arg(long, conflicts_with_all = ["snapshot", "metadata", "from_env"], help_heading = NETWORK)]
     pub container: bool,
 
     /// Delete the cluster when it stops

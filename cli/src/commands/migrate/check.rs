@@ -21,7 +21,6 @@ const EXAMPLES: &str = "Examples:
   kr migrate check --sample
   kr migrate check migration
   kr migrate check --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
-  kr migrate check --zk-data /backup/zk1 --chroot /kafka --metadata-dir /backup/c1/__cluster_metadata-0
   kr migrate check --zk-data /backup/zk1 --phase controllers --waivers accepted.toml --report check.xml
   kr migrate check --zk-servers zk1:2181,zk2:2181,zk3:2181 --logs 'logs/server.log*' --scan 'runbooks/*'
   kr migrate check --list

@@ -24,27 +24,34 @@ const ZK_TIMEOUT: Duration = Duration::from_secs(5);
 /// List of mounted file systems on Linux.
 const MOUNTS: &str = "/proc/mounts";
 
+// Heading in the help.
+const HEADING: &str = "Input for further checks";
+
 /// Additional things to check.
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Input")]
 pub struct EvidenceArgs {
     /// Log directories of a broker or controller on this machine
-    #[arg(long = "fs", value_name = "DIRS", num_args = 1..)]
+    #[arg(long = "fs", value_name = "DIRS", num_args = 1.., help_heading = HEADING)]
     disks: Vec<PathBuf>,
     /// ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    #[arg(long, value_name = "SERVERS", value_delimiter = ',', add = Names::FreeText)]
+    #[arg(long, value_name = "SERVERS", value_delimiter = ',', help_heading = HEADING)]
+    #[arg(add = Names::FreeText)]
     zk_servers: Vec<String>,
     /// server.log and kafka-request.log files of nodes
-    #[arg(long, value_name = "FILES", num_args = 1.., add = Names::Paths)]
+    #[arg(long, value_name = "FILES", num_args = 1.., help_heading = HEADING)]
+    #[arg(add = Names::Paths)]
     logs: Vec<String>,
     /// Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    #[arg(long, value_name = "FILES", num_args = 1.., add = Names::Paths)]
+    #[arg(long, value_name = "FILES", num_args = 1.., help_heading = HEADING)]
+    #[arg(add = Names::Paths)]
     scan: Vec<String>,
     /// PEM certificates of planned controllers
-    #[arg(long, value_name = "FILES", num_args = 1.., add = Names::Paths)]
+    #[arg(long, value_name = "FILES", num_args = 1.., help_heading = HEADING)]
+    #[arg(add = Names::Paths)]
     certificates: Vec<String>,
     /// Kafka release that all nodes run, such as 3.9.2 or 3.9
     #[arg(long = "release", value_name = "VERSION", value_parser = GivenRelease::parse)]
+    #[arg(help_heading = HEADING)]
     #[arg(add = Names::Releases)]
     kafka_release: Option<GivenRelease>,
 }

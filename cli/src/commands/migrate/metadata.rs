@@ -63,18 +63,18 @@ impl LiveLog {
 
 /// Source of the metadata log.
 #[derive(Clone, Debug, Args)]
-#[command(next_help_heading = HEADING)]
 pub struct MetadataArgs {
     /// __cluster_metadata-0 directory of a controller, or a snapshot file
-    #[arg(long = "metadata-dir", value_name = "DIR")]
+    #[arg(long = "metadata-dir", value_name = "DIR", help_heading = HEADING)]
     metadata_dir: Option<PathBuf>,
     /// Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is
     /// given
-    #[arg(long, value_name = "CONTROLLERS", value_delimiter = ',', add = Names::FreeText)]
+    #[arg(long, value_name = "CONTROLLERS", value_delimiter = ',', help_heading = HEADING)]
+    #[arg(add = Names::FreeText)]
     controllers: Vec<String>,
     /// Client properties for the controller listener, or the server.properties of a controller [default:
     /// --command-config]
-    #[arg(long = "controller-config", value_name = "FILE", requires = "controllers")]
+    #[arg(long = "controller-config", value_name = "FILE", requires = "controllers", help_heading = HEADING)]
     pub(super) controller_config: Option<PathBuf>,
     /// True if the controllers come from a folder, so that they do not run before the migration.
     #[arg(skip)]

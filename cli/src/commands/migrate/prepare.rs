@@ -50,7 +50,7 @@ nodes and the brief stay as they are.
 Examples:
   kr migrate prepare --sample
   kr migrate prepare migration --properties 'brokers/*' --zookeeper zk1:2181/kafka --voters 3001@c1:9093,3002@c2:9093,3003@c3:9093
-  kr migrate prepare migration -c prod --zk-jaas kafka-jaas.conf --waivers waivers.toml
+  kr migrate prepare migration -c prod --waivers waivers.toml
   kr migrate prepare migration --service-user cp-kafka --broker-file /opt/kafka/config/server.properties
   kr migrate prepare migration
 

@@ -27,33 +27,34 @@ const SHOWN: usize = 5;
 
 /// ZooKeeper data to read.
 #[derive(Debug, Args)]
-#[command(next_help_heading = HEADING)]
 pub struct SourceArgs {
     #[command(flatten)]
     pub(super) zookeeper: ZooKeeperArgs,
     /// Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several
     /// servers, the newest data is used and compared with the others
-    #[arg(long = "zk-data", value_name = "DIR")]
+    #[arg(long = "zk-data", value_name = "DIR", help_heading = HEADING)]
     zk_data: Vec<PathBuf>,
     /// JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    #[arg(long = "zk-dump", value_name = "FILE", conflicts_with = "zk_data")]
+    #[arg(long = "zk-dump", value_name = "FILE", conflicts_with = "zk_data", help_heading = HEADING)]
     zk_dump: Option<PathBuf>,
     /// Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     #[arg(long, value_name = "PATH", default_value = "/", conflicts_with_all = ["zookeeper", "zk_config"])]
+    #[arg(help_heading = HEADING)]
     chroot: String,
 }
 
 /// Planned setup of the controllers.
 #[derive(Debug, Args)]
-#[command(next_help_heading = HEADING)]
 pub struct TargetArgs {
     /// Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     #[arg(long = "metadata-version", value_name = "VERSION", default_value = DEFAULT_TARGET, value_parser = without_patch_version)]
+    #[arg(help_heading = HEADING)]
     #[arg(add = Names::MetadataVersions)]
     target: String,
     /// Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay
     /// encrypted
-    #[arg(long = "password-encoder-secret", value_name = "REFERENCE", add = Names::FreeText)]
+    #[arg(long = "password-encoder-secret", value_name = "REFERENCE", help_heading = HEADING)]
+    #[arg(add = Names::FreeText)]
     pub(super) password_secret: Option<String>,
 }
 

@@ -27,33 +27,38 @@ const LINE_EVERY: Duration = Duration::from_secs(10);
 /// Interval between progress updates on a terminal.
 const DRAW_EVERY: Duration = Duration::from_millis(100);
 
+// Heading in the help.
+const CONNECTION: &str = "Connection to ZooKeeper";
+
 /// Connection to a running ZooKeeper ensemble.
 #[derive(Clone, Debug, Args)]
-#[command(next_help_heading = HEADING)]
 pub struct ZooKeeperArgs {
     /// Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    #[arg(long, value_name = "SERVERS", conflicts_with_all = ["zk_data", "zk_dump"], add = Names::FreeText)]
+    #[arg(long, value_name = "SERVERS", conflicts_with_all = ["zk_data", "zk_dump"], help_heading = HEADING)]
+    #[arg(add = Names::FreeText)]
     zookeeper: Option<String>,
     /// Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["zk_data", "zk_dump"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["zk_data", "zk_dump"], help_heading = CONNECTION)]
     zk_config: Option<PathBuf>,
     /// Use the Client section of this broker's JAAS file: a password or Kerberos
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = CONNECTION)]
     pub(super) zk_jaas: Option<PathBuf>,
     /// Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    #[arg(long, value_name = "SCHEME:REFERENCE", add = Names::FreeText)]
+    #[arg(long, value_name = "SCHEME:REFERENCE", help_heading = CONNECTION)]
+    #[arg(add = Names::FreeText)]
     pub(super) zk_auth: Vec<String>,
     /// Certificate authorities of the servers; enables TLS
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = CONNECTION)]
     zk_tls_ca: Option<PathBuf>,
     /// Client certificate, if it is not in the key file
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = CONNECTION)]
     zk_tls_cert: Option<PathBuf>,
     /// Client key: PEM, PKCS12 or JKS
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = CONNECTION)]
     zk_tls_key: Option<PathBuf>,
     /// Maximum number of concurrent requests
     #[arg(long, value_name = "COUNT", default_value_t = IN_FLIGHT, value_parser = clap::value_parser!(u16).range(1..=1000))]
+    #[arg(help_heading = CONNECTION)]
     zk_in_flight: u16,
 }
 

@@ -48,6 +48,10 @@ declare!(
     rights: [WriteTransactionalId if txn, WriteTopic]
 );
 
+// Headings in the help.
+const INPUT: &str = "Input";
+const DELIVERY: &str = "Delivery";
+
 /// Arguments of `kr produce`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP, after_long_help = after_long_help())]
@@ -71,6 +75,7 @@ pub struct ProduceArgs {
     key_delimiter: Option<String>,
     /// Text between records [default: \\n]
     #[arg(short = 'D', long = "delim", alias = "delimiter", value_name = "TEXT", conflicts_with_all = ["format", "json"])]
+    #[arg(help_heading = INPUT)]
     delimiter: Option<String>,
     /// Add a header to every record; may be repeated
     #[arg(short = 'H', long = "header", value_name = "KEY=VALUE", add = Names::FreeText)]
@@ -79,7 +84,7 @@ pub struct ProduceArgs {
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
     /// Hash function that selects the partition of a key [default: murmur2]
-    #[arg(long, value_enum, value_name = "NAME")]
+    #[arg(long, value_enum, value_name = "NAME", help_heading = DELIVERY)]
     partitioner: Option<PartitionerArg>,
     /// Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default:
     /// from the input, or now]
@@ -93,22 +98,25 @@ pub struct ProduceArgs {
     json: bool,
     /// Format of the input; --help lists its tokens
     #[arg(short = 'f', long = "format", value_name = "FORMAT", conflicts_with = "key_delimiter")]
+    #[arg(help_heading = INPUT)]
     format: Option<String>,
     /// Ignore these fields of the input
-    #[arg(long, value_enum, value_name = "FIELDS", value_delimiter = ',')]
+    #[arg(long, value_enum, value_name = "FIELDS", value_delimiter = ',', help_heading = INPUT)]
     ignore: Vec<IgnoredArg>,
     /// Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
-    #[arg(long)]
+    #[arg(long, help_heading = INPUT)]
     binary: bool,
     /// Write each file as one record
-    #[arg(long, conflicts_with_all = ["delimiter", "format", "json", "key_delimiter"])]
+    #[arg(long, conflicts_with_all = ["delimiter", "format", "json", "key_delimiter"], help_heading = INPUT)]
     file_per_record: bool,
     /// Use the name of each file as the key of its record
     #[arg(long, value_enum, value_name = "PART", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "name", requires = "file_per_record", conflicts_with = "key")]
+    #[arg(help_heading = INPUT)]
     file_key: Option<FileKeyArg>,
     /// Compression codec [default: none]
     #[arg(short = 'z', long = "compression", alias = "compression-codec", value_name = "CODEC", value_enum)]
+    #[arg(help_heading = DELIVERY)]
     compression: Option<Compression>,
     /// Replicas that must acknowledge a record [default: all]
     #[arg(
@@ -118,19 +126,22 @@ pub struct ProduceArgs {
         value_name = "REPLICAS",
         allow_negative_numbers = true
     )]
+    #[arg(help_heading = DELIVERY)]
     acks: Option<AcksArg>,
     /// Write all records in one transaction with this transactional id
-    #[arg(long = "transactional-id", value_name = "ID", conflicts_with = "acks", add = Names::TRANSACTIONS)]
+    #[arg(long = "transactional-id", value_name = "ID", conflicts_with = "acks", help_heading = DELIVERY)]
+    #[arg(add = Names::TRANSACTIONS)]
     txn: Option<String>,
     /// Time after which the broker aborts the transaction [default: 1m]
     #[arg(long = "transaction-timeout", value_name = "DURATION", value_parser = parse_duration, requires = "txn")]
+    #[arg(help_heading = DELIVERY)]
     txn_timeout: Option<Duration>,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
-    #[arg(long, value_name = "RATE", value_parser = parse_rate)]
+    #[arg(long, value_name = "RATE", value_parser = parse_rate, help_heading = DELIVERY)]
     rate: Option<Rate>,
     /// Save the input that is not written to this new file, to send it again; records of unknown outcome go to
     /// FILE.unknown
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = DELIVERY)]
     failed: Option<PathBuf>,
     /// Output format of the summary
     #[arg(short = 'o', long = "output", value_enum, default_value_t, value_name = "FORMAT")]
