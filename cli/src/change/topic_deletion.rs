@@ -7,7 +7,6 @@ use kr_ops::report::{Failure, Report};
 use kr_ops::send::Target;
 use kr_ops::topic::lookup::{confirm_absence, is_unknown};
 use kr_ops::topic::usage::{TopicUsage, usage_of_topics};
-use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -77,7 +76,7 @@ impl Item for TopicDeleteRow {
         ("PARTITIONS", |row| Cell::number(row.partitions)),
         ("RECORDS", |row| Cell::maybe(row.records)),
         ("SIZE", |row| Cell::maybe(row.replica_bytes.map(human_bytes))),
-        ("LAST WRITE", |row| Cell::text_or_dash(row.last_write_ms.map(show_time))),
+        ("LAST WRITE", |row| Cell::time(row.last_write_ms)),
         ("GROUPS", |row| {
             let more = if row.groups_complete { "" } else { "+" };
             Cell::maybe(row.groups.as_ref().map(|groups| format!("{}{more}", groups.len())))

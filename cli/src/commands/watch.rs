@@ -380,10 +380,16 @@ async fn wait_until(end: Option<Instant>) {
 
 fn describe_line(folded: EventLine<'_>) -> String {
     let event = folded.event;
+    let label = match event.change.kind() {
+        // JSON keeps the released word.
+        EventKind::Controller => "ACTIVE",
+        kind => kind.word(),
+    };
+
     let mut text = format!(
         "{}  {:<8}  {}",
         show_exact_time(event.when.latest().0),
-        event.change.kind().word(),
+        label,
         line::describe_change(&event.change)
     );
     if folded.alike > 0 {

@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Row, Width, presets};
 use kr_text::list::comma_separated;
+use kr_text::local_time::show_time;
 use serde_json::{Map, Value};
 use unicode_width::UnicodeWidthStr;
 
@@ -42,6 +43,8 @@ pub struct Cell {
     to_the_right: bool,
     /// True if the text says what was done: `deleted`.
     is_done: bool,
+    /// True for a date with its time, which never wraps.
+    is_time: bool,
 }
 
 impl Cell {
@@ -51,7 +54,14 @@ impl Cell {
     }
 
     fn escaped(text: String) -> Self {
-        Self { text, original: None, style: TextStyle::Plain, to_the_right: false, is_done: false }
+        Self {
+            text,
+            original: None,
+            style: TextStyle::Plain,
+            to_the_right: false,
+            is_done: false,
+            is_time: false,
+        }
     }
 
     /// Creates a cell that says what a command did, such as `deleted`. In a dry run it becomes `would be deleted`.
@@ -72,6 +82,11 @@ impl Cell {
     /// Creates a left-aligned cell with text, or with `-` if there is none.
     pub fn text_or_dash(text: Option<impl AsRef<str>>) -> Self {
         text.map_or_else(|| Self::text("-"), Self::text)
+    }
+
+    /// Creates a cell with a time in milliseconds since 1970, or with `-` if there is none.
+    pub fn time(ms: impl Into<Option<i64>>) -> Self {
+        ms.into().map_or_else(|| Self::text("-"), |ms| Self { is_time: true, ..Self::from(show_time(ms)) })
     }
 
     /// Creates a cell with `yes` or `no`.
@@ -397,7 +412,7 @@ impl Table {
         })
     }
 
-    /// Returns the minimum width of each column. Numbers never wrap, names wrap only if they are long, other text and
+    /// Returns the minimum width of each column. Numbers and times never wrap, names wrap only if they are long, other text and
     /// headings wrap between words.
     fn least(&self, with_head: bool) -> Vec<usize> {
         /// At least this many characters of a name are on one line.
@@ -405,7 +420,7 @@ impl Table {
         /// At least this many characters of other text are on one line.
         const TEXT: usize = 12;
         let column = |(index, head): (usize, &String)| {
-            let of_cell = |cell: &Cell| match (cell.to_the_right, index) {
+            let of_cell = |cell: &Cell| match (cell.to_the_right || cell.is_time, index) {
                 (true, _) => width(&cell.text),
                 (false, 0) => width(&cell.text).min(NAME),
                 (false, _) => cell.text.split(' ').map(width).max().unwrap_or(0).min(TEXT),
@@ -427,12 +442,18 @@ impl Table {
         };
         let last = self.head.len().saturating_sub(1);
         let mut indexes: Vec<usize> = if last == 0 { vec![0] } else { vec![0, last] };
-        for index in 1..last {
-            indexes.insert(indexes.len() - 1, index);
+
+        // A time takes the space of several other columns, so it is the first to be omitted.
+        let mut optional: Vec<usize> = (1..last).collect();
+        optional.sort_by_key(|index| self.has_time(*index));
+        for index in optional {
+            indexes.push(index);
             if needed(&indexes) > usize::from(width) {
-                indexes.remove(indexes.len() - 2);
+                indexes.pop();
             }
         }
+        indexes.sort_unstable();
+
         if indexes.len() == self.head.len() {
             return self.wrapped_whole(coloured, width, with_head, &least);
         }
@@ -449,6 +470,10 @@ impl Table {
             text.push('\n');
         }
         text
+    }
+
+    fn has_time(&self, column: usize) -> bool {
+        self.rows.iter().filter_map(|row| row.get(column)).any(|cell| cell.is_time)
     }
 
     fn wrapped_whole(&self, coloured: bool, width: u16, with_head: bool, least: &[usize]) -> String {
@@ -643,6 +668,22 @@ mod tests {
         payments-of-yesterday  1234567  ok
         (hidden for lack of space: UNDER-REPLICATED, LEADER BYTES; see --columns)
         ");
+    }
+
+    #[test]
+    fn time_is_on_one_line_or_omitted_at_every_width() {
+        let mut table = Table::new(["NAME", "TIME", "ACTION", "STATE"]);
+        table.row([
+            "orders".into(),
+            Cell::time(0),
+            "a text of many words that needs a second line".into(),
+            "ok".into(),
+        ]);
+        for width in 30..100 {
+            let text = table.lay_out(false, Some(width), true);
+            let wanted = if width < 48 { "lack of space: TIME;".to_owned() } else { show_time(0) };
+            assert!(text.contains(&wanted), "{width}\n{text}");
+        }
     }
 
     /// The end mark of a wrapped heading is on a later line than its start mark, after the start of the next heading.

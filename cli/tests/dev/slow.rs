@@ -34,7 +34,12 @@ fn slow_controller_is_called_slow() {
     let said = text(&output.stdout) + &text(&output.stderr);
     assert!(!output.status.success(), "{said}");
     assert!(said.contains("allow more time with --timeout"), "{said}");
-    assert!(!said.contains("has no leader") && !said.contains("is lost"), "{said}");
+    assert!(
+        !said.contains("has no leader")
+            && !said.contains("has no active controller")
+            && !said.contains("is lost"),
+        "{said}"
+    );
 }
 
 #[test]

@@ -143,13 +143,13 @@ fn info_and_nodes_show_the_cluster() {
     cluster.state().add_topic("orders", 6);
     insta::assert_snapshot!(kr_on(&cluster, &["cluster", "info"]).page(), @"
     [exit 0]
-    Cluster ID     fake-cluster
-    Kafka release  4.1
-    Metadata       KRaft
-    Controller     1
-    Brokers        3
-    Topics         1
-    Partitions     6
+    Cluster ID         fake-cluster
+    Kafka release      4.1
+    Metadata           KRaft
+    Active controller  1
+    Brokers            3
+    Topics             1
+    Partitions         6
 
     FEATURE           LEVEL  SUPPORTED
     metadata.version     27  7-27
@@ -157,7 +157,7 @@ fn info_and_nodes_show_the_cluster() {
     insta::assert_snapshot!(kr_on(&cluster, &["cluster", "nodes"]).page(), @"
     [exit 0]
     NODE  ROLES              ADDRESS          RACK  STATE  QUORUM  METADATA LEVELS
-       1  broker,controller  broker-1  a     up     leader  7-27
+       1  broker,controller  broker-1  a     up     active  7-27
        2  broker,controller  broker-2  a     up     voter   7-27
        3  broker,controller  broker-3  a     up     voter   7-27
     [stderr]
@@ -165,13 +165,13 @@ fn info_and_nodes_show_the_cluster() {
     ");
     insta::assert_snapshot!(kr_on(&cluster, &["quorum", "status"]).page(), @"
     [exit 0]
-    Leader          1
-    Leader epoch    4
-    High watermark  98
-    Max voter lag   2
+    Active controller  1
+    Controller epoch   4
+    High watermark     98
+    Max voter lag      2
 
     NODE  ROLE    END  LAG  LAST FETCH  CAUGHT UP
-       1  leader   99    0     0ms ago   10ms ago
+       1  active   99    0     0ms ago   10ms ago
        2  voter    98    1    10ms ago   30ms ago
        3  voter    97    2    20ms ago   50ms ago
     ");

@@ -48,7 +48,7 @@ pub struct NodeRequest {
     pub absent: Vec<(NodeId, Address)>,
     /// Last known state of the quorum.
     pub quorum: Option<QuorumStatus>,
-    /// True if the quorum has no leader now, or does not answer.
+    /// True if the quorum has no active controller now, or does not answer.
     pub is_quorum_lost: bool,
     /// Some topics that lack replicas.
     pub lagging_topics: Vec<String>,

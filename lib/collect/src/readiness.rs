@@ -45,7 +45,7 @@ pub async fn is_isr_full(client: &Client, name: Option<&str>) -> Result<(bool, S
 pub async fn is_quorum_full(client: &Client) -> Result<(bool, String), Error> {
     let status = client.describe_quorum_now(Route::Any).await?;
     if status.leader.is_none() {
-        return Ok((false, "the quorum has no leader".to_owned()));
+        return Ok((false, "the quorum has no active controller".to_owned()));
     }
     let mut missing: BTreeSet<NodeId> = FaultTolerance::of(&status, None).lost.into_iter().collect();
     for node in &status.nodes {

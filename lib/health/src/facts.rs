@@ -143,7 +143,7 @@ impl Facts {
         Some(FaultTolerance::of(quorum, None))
     }
 
-    /// Returns true if the quorum has no leader, or does not answer.
+    /// Returns true if the quorum has no active controller, or does not answer.
     pub fn is_quorum_lost(&self) -> bool {
         self.silent_quorum().is_some() || self.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none())
     }

@@ -10,6 +10,7 @@ use kr_wire::ids::NodeId;
 use super::list::BrokerRow;
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
+use crate::output::rows::node::FENCED;
 
 declare!("broker describe", selects: Cluster, needs: [], rights: []);
 
@@ -58,7 +59,7 @@ impl Item for BrokerDescription {
             let broker = &row.broker;
             page.heading(&format!("Broker {}", broker.id));
             let state = match broker.fenced {
-                Some(true) => "fenced",
+                Some(true) => FENCED,
                 Some(false) => "up",
                 None => "-",
             };

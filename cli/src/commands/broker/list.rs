@@ -81,13 +81,14 @@ impl Item for ListedBroker {
         ("ADDRESS", |row| Cell::text_or_dash(row.broker.address.as_deref())),
         ("RACK", |row| Cell::text_or_dash(row.broker.rack.as_deref())),
         ("STATE", |row| match (row.broker.fenced, &row.broker.address) {
-            (_, None) => Cell::text("gone").styled(TextStyle::Bad),
-            (Some(true), _) => Cell::text("fenced").styled(TextStyle::Bad),
+            (_, None) => Cell::text("down").exported_as("gone").styled(TextStyle::Bad),
+            // The evidence would displace a column at a width of 80. `-o wide` shows it.
+            (Some(true), _) => Cell::text("down").exported_as("fenced").styled(TextStyle::Bad),
             (Some(false), _) => Cell::text("up").exported_as("active").styled(TextStyle::Good),
             (None, _) => Cell::text("-"),
         }),
         ("LEADERS", |row| Cell::number(row.broker.leaders)),
-        ("PREFERRED", |row| Cell::number(row.broker.preferred_leaders)),
+        ("PREFERRED|PREFERRED LEADERS", |row| Cell::number(row.broker.preferred_leaders)),
         ("REPLICAS", |row| Cell::number(row.broker.replicas)),
         ("OUT OF SYNC", |row| {
             Cell::number(row.broker.out_of_sync).styled_if(row.broker.out_of_sync > 0, TextStyle::Warning)

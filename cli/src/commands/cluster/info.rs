@@ -59,14 +59,14 @@ impl Item for Info {
         for info in items {
             let or_none = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
             let brokers = match info.fenced {
-                Some(fenced) if fenced > 0 => format!("{} ({fenced} fenced)", info.brokers),
+                Some(fenced) if fenced > 0 => format!("{} ({fenced} down)", info.brokers),
                 _ => info.brokers.to_string(),
             };
             page.fields([
                 ("Cluster ID", or_none(info.cluster_id.clone())),
                 ("Kafka release", info.release.clone().unwrap_or_else(|| "unknown".to_owned())),
                 ("Metadata", info.metadata_store.to_owned()),
-                ("Controller", or_none(info.controller.map(|id| id.to_string()))),
+                ("Active controller", or_none(info.controller.map(|id| id.to_string()))),
                 ("Brokers", brokers),
                 ("Topics", info.topics.to_string()),
                 ("Partitions", info.partitions.to_string()),

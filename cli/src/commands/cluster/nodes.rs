@@ -7,6 +7,7 @@ use kr_kafka::features::METADATA_VERSION;
 use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
+use crate::output::rows::node::{fenced_cell, quorum_role_cell};
 
 declare!("cluster nodes", selects: Cluster, needs: [], rights: []);
 
@@ -68,7 +69,7 @@ impl ClusterNodeRow {
     fn state(&self) -> Cell {
         match (self.ghost, self.fenced) {
             (Some(true), _) => Cell::text("ghost").styled(TextStyle::Bad),
-            (_, Some(true)) => Cell::text("fenced").styled(TextStyle::Bad),
+            (_, Some(true)) => fenced_cell(),
             (_, Some(false)) => Cell::text("up").exported_as("active").styled(TextStyle::Good),
             (_, None) => Cell::text("-"),
         }
@@ -95,7 +96,7 @@ impl Item for ClusterNodeRow {
         ("ADDRESS", |row| Cell::text_or_dash(row.address.as_ref().or(row.controller_address.as_ref()))),
         ("RACK", |row| Cell::text_or_dash(row.rack.as_deref())),
         ("STATE", Self::state),
-        ("QUORUM", |row| Cell::text_or_dash(row.quorum)),
+        ("QUORUM", |row| quorum_role_cell(row.quorum)),
         ("METADATA LEVELS", |row| Cell::text(row.metadata())),
     ];
     const IF_EMPTY: &str = "no matching nodes";

@@ -8,6 +8,7 @@ use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
 use crate::output::hint::MIGRATION_HINT;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
+use crate::output::rows::node::{fenced_cell, quorum_role_cell};
 
 declare!("controller list", selects: Cluster, needs: [], rights: []);
 
@@ -25,10 +26,14 @@ struct ControllerRow {
     broker: bool,
     /// Levels of features that it supports; null when it did not answer.
     features: Option<Vec<FeatureRange>>,
+    /// True if it does not answer, and its broker is fenced. Silence alone may be due to a firewall.
+    #[serde(skip)]
+    is_down: bool,
 }
 
 impl ControllerRow {
     fn of(node: &Node) -> Self {
+        let is_fenced = node.broker.as_ref().is_some_and(|broker| broker.is_fenced == Some(true));
         Self {
             id: node.id.0,
             address: node.controller_address.as_ref().map(ToString::to_string),
@@ -37,6 +42,7 @@ impl ControllerRow {
             registered: node.is_registered_controller,
             broker: node.broker.is_some(),
             features: ranges(node),
+            is_down: is_fenced && node.features.is_none(),
         }
     }
 }
@@ -47,12 +53,17 @@ impl Item for ControllerRow {
         ("NODE|ID", |row| Cell::number(row.id)),
         ("ADDRESS", |row| Cell::text_or_dash(row.address.as_deref())),
         ("QUORUM", |row| match row.quorum {
-            Some(part) => Cell::text(part),
+            Some(_) => quorum_role_cell(row.quorum),
             None => Cell::text("ghost").styled(TextStyle::Bad),
         }),
         ("DIRECTORY", |row| Cell::text_or_dash(row.directory_id.as_deref())),
         ("REGISTERED", |row| row.registered.map_or_else(|| Cell::text("-"), Cell::yes_or_no)),
         ("ALSO BROKER", |row| Cell::yes_or_no(row.broker)),
+        ("STATE", |row| match row.features {
+            Some(_) => Cell::text("up").styled(TextStyle::Good),
+            None if row.is_down => fenced_cell(),
+            None => Cell::text("unknown"),
+        }),
     ];
     const OPTIONAL_COLUMNS: &[&str] = &["DIRECTORY"];
     const IF_EMPTY: &str = "no controllers: the cluster reports no KRaft quorum";

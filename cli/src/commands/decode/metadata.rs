@@ -124,7 +124,9 @@ async fn leader(client: &Client) -> Result<Leader, CliError> {
             .hint("clusters with ZooKeeper have none; other clusters require the permission DESCRIBE on the cluster")
     })?;
     let (Some(id), Some(epoch)) = (quorum.leader, quorum.leader_epoch) else {
-        return Err(CliError::failed("the quorum has no leader right now").hint("see `kr quorum status`"));
+        return Err(
+            CliError::failed("the quorum has no active controller right now").hint("see `kr quorum status`")
+        );
     };
 
     let node = nodes.nodes.into_iter().find(|node| node.id == id);

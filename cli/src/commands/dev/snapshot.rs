@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use kr_devcluster::{ClusterDir, State, admin_options, is_valid_name};
 use kr_interchange::{Snapshot, SnapshotDraft, Snapshots};
-use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
 use super::clusters::{NameArgs, WhichArgs, existing, remote, remote_error};
@@ -129,7 +128,7 @@ impl Item for SnapshotRow {
     const COLUMNS: Columns<Self> = &[
         ("NAME", |row| Cell::text(&row.name)),
         ("CLUSTER", |row| Cell::text(&row.cluster)),
-        ("SAVED", |row| Cell::text(show_time(row.saved_ms))),
+        ("SAVED", |row| Cell::time(row.saved_ms)),
         ("NODES", |row| Cell::number(row.nodes)),
         ("TOPICS", |row| Cell::number(row.topics)),
         ("SIZE", |row| Cell::number(human_bytes(row.size_bytes))),

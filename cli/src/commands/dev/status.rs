@@ -7,6 +7,7 @@ use kr_text::duration::{show_duration, show_seconds};
 
 use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::commands::prelude::*;
+use crate::output::rows::node::quorum_role_cell;
 
 declare!("dev status", selects: DevCluster, needs: [], rights: []);
 
@@ -47,7 +48,7 @@ impl Item for ClusterStatus {
                 ("cluster", format!("{} ({})", status.name, status.cluster_id)),
                 ("state", format!("{}{reason}", status.state)),
                 ("bootstrap", status.bootstrap.clone()),
-                ("controller", controller),
+                ("active controller", controller),
                 ("profile", status.profile.clone()),
                 ("up for", uptime),
                 ("data", status.data_dir.clone()),
@@ -121,6 +122,18 @@ fn faults(faults: &[ActiveFault]) -> Table {
     )
 }
 
+fn state_cell(node: &NodeView) -> Cell {
+    let is_fenced = node.fenced == Some(true);
+    let state = if is_fenced { format!("{} (fenced)", node.state) } else { node.state.clone() };
+    match node.state.as_str() {
+        "running" if !is_fenced => Cell::text(state).styled(TextStyle::Good),
+        cause @ ("killed" | "stopped" | "failed") => {
+            Cell::text(format!("down ({cause})")).exported_as(&state).styled(TextStyle::Bad)
+        }
+        _ => Cell::text(state).styled(TextStyle::Bad),
+    }
+}
+
 fn nodes(nodes: &[NodeView]) -> Table {
     Table::of_items(
         nodes,
@@ -128,13 +141,9 @@ fn nodes(nodes: &[NodeView]) -> Table {
             ("NODE", |row| Cell::number(row.id)),
             ("ROLES", |row| Cell::text(&row.roles)),
             ("RACK", |row| Cell::text_or_dash(row.rack.as_deref())),
-            ("STATE", |row| {
-                let fenced = row.fenced == Some(true);
-                Cell::text(if fenced { format!("{} (fenced)", row.state) } else { row.state.clone() })
-                    .styled(if row.state == "running" && !fenced { TextStyle::Good } else { TextStyle::Bad })
-            }),
+            ("STATE", state_cell),
             ("PORT", |row| Cell::maybe(row.broker_port.or(row.controller_port))),
-            ("QUORUM", |row| Cell::text_or_dash(row.quorum.as_deref())),
+            ("QUORUM", |row| quorum_role_cell(row.quorum.as_deref())),
             ("EPOCH", |row| Cell::maybe(row.epoch)),
             ("PARTITIONS", |row| Cell::maybe(row.partitions)),
             ("LEADERS|LEADS", |row| Cell::maybe(row.leading)),

@@ -11,7 +11,6 @@ use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
 use kr_records::output::Undecoded;
 use kr_records::schemas::{Decoded, Fields, RecordDecoder};
-use kr_text::local_time::show_time;
 use kr_text::shell::{operand, option};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -102,7 +101,7 @@ impl Item for NextRecordRow {
             (false, true) => Cell::text("done"),
             (false, false) => Cell::text("-"),
         }),
-        ("TIMESTAMP|TIME", |row| Cell::text_or_dash(row.timestamp.map(show_time))),
+        ("TIMESTAMP|TIME", |row| Cell::time(row.timestamp)),
         ("KEY", |row| data_cell(row.key.as_ref())),
         ("VALUE", |row| data_cell(row.value.as_ref())),
     ];

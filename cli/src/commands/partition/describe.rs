@@ -7,13 +7,13 @@ use kr_health::partition::ReplicaRow;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::partition::observe;
 use kr_ops::topic::measure::Ends;
-use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 use kr_wire::ids::{LeaderEpoch, PartitionId};
 
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
+use crate::output::rows::node::fenced_cell;
 use crate::output::rows::partition::PartitionRow;
 
 declare!("partition describe", selects: Cluster, needs: [Quorum, Brokers], rights: []);
@@ -108,7 +108,7 @@ pub fn table<'a>(rows: impl IntoIterator<Item = (String, &'a ReplicaRow)>) -> Ta
             }),
             ("BROKER STATE", |(_, replica)| match (replica.alive, replica.fenced) {
                 (true, _) => Cell::text("up").exported_as("alive").styled(TextStyle::Good),
-                (false, Some(true)) => Cell::text("fenced").styled(TextStyle::Bad),
+                (false, Some(true)) => fenced_cell(),
                 (false, _) if replica.trouble.is_some() => {
                     Cell::text("no answer").exported_as("silent").styled(TextStyle::Bad)
                 }
@@ -133,7 +133,7 @@ fn epoch_table(items: &[PartitionDescription]) -> Table {
             ("PARTITION", |(item, _)| Cell::text(item.name())),
             ("EPOCH", |(_, epoch)| Cell::number(epoch.epoch)),
             ("FIRST OFFSET", |(_, epoch)| Cell::maybe(epoch.start_offset)),
-            ("FIRST BATCH", |(_, epoch)| Cell::maybe(epoch.first_batch_ms.map(show_time))),
+            ("FIRST BATCH", |(_, epoch)| Cell::time(epoch.first_batch_ms)),
         ],
     )
 }

@@ -153,8 +153,7 @@ fn add_quorum(metrics: &mut Metrics, pulse: &Pulse) {
     metrics.gauge("controller_id", "Node id of the active controller.").sample(&[], pulse.controller);
     metrics.gauge("controller_epoch", "Epoch of the active controller.").sample(&[], pulse.controller_epoch);
 
-    let mut healthy =
-        metrics.gauge("voter_healthy", "1 if the voter keeps up with the leader of the quorum.");
+    let mut healthy = metrics.gauge("voter_healthy", "1 if the voter keeps up with the active controller.");
     // A new leader does not know the state of the other voters yet.
     if pulse.margin.is_some() {
         for voter in &pulse.voters {

@@ -6,6 +6,7 @@ use kr_text::local_time::show_rfc3339;
 use super::Pulse;
 use crate::commands::prelude::*;
 use crate::output::rows::cause::{self, CauseRow};
+use crate::output::rows::node::fenced_cell;
 
 const COLUMNS: usize = 80;
 /// Lines of a terminal with 24, less the next prompt and the lines about what was left out and the exit code.
@@ -181,7 +182,7 @@ impl Pulse {
             &[
                 ("BROKER", |row| Cell::number(row.id)),
                 ("STATE", |row| match (row.fenced, row.silent) {
-                    (true, _) => Cell::text("fenced").styled(TextStyle::Bad),
+                    (true, _) => fenced_cell(),
                     (false, true) => Cell::text("no answer").exported_as("silent").styled(TextStyle::Bad),
                     (false, false) if !row.was_asked => Cell::text("unknown").styled(TextStyle::Warning),
                     (false, false) => Cell::text("up").styled(TextStyle::Good),

@@ -16,9 +16,9 @@ use crate::output::hint::MIGRATION_HINT;
 /// Verbs of `kr quorum`.
 #[derive(Debug, Subcommand)]
 pub enum QuorumCommand {
-    /// Show the leader, voters and observers with their lag
+    /// Show the active controller, voters and observers with their lag
     ///
-    /// The leader is the active controller. Lag is the number of metadata records that a node is behind it,
+    /// Lag is the number of metadata records that a node is behind the active controller,
     /// and times are measured by its clock. For one row per node in scripts, use `kr quorum replication`.
     #[command(alias = "describe")]
     #[command(after_help = "Examples:\n  kr quorum status")]
@@ -26,7 +26,7 @@ pub enum QuorumCommand {
     /// List all replicas of the metadata log, one per row
     ///
     /// Lists the voters and then the observers, with their log end offset, lag and last fetch. For the
-    /// leader epoch and high watermark, use `kr quorum status`.
+    /// controller epoch and high watermark, use `kr quorum status`.
     #[command(after_help = "Examples:\n  kr quorum replication --watch")]
     Replication,
     /// Promote an observer controller to voter

@@ -4,6 +4,7 @@ use kr_client::admin::{QuorumReplica, QuorumStatus};
 use kr_text::duration::{millis, show_duration};
 
 use crate::commands::prelude::*;
+use crate::output::rows::node::quorum_role_cell;
 
 declare!("quorum replication", selects: Cluster, needs: [], rights: []);
 
@@ -30,7 +31,7 @@ impl Item for QuorumReplicaRow {
     const KIND: &'static str = "kr.quorum.replication/v1";
     const COLUMNS: Columns<Self> = &[
         ("NODE", |row| Cell::number(row.node)),
-        ("ROLE", |row| Cell::text(row.role).styled_if(row.role == "leader", TextStyle::Good)),
+        ("ROLE", |row| quorum_role_cell(Some(row.role))),
         ("DIRECTORY", |row| Cell::text_or_dash(row.directory_id.as_deref())),
         ("END|LOG END", |row| Cell::maybe(row.log_end_offset)),
         ("LAG", |row| Cell::maybe(row.lag)),

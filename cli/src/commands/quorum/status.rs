@@ -6,6 +6,7 @@ use kr_client::admin::QuorumStatus;
 
 use super::replication::{QuorumReplicaRow, age_cell, rows};
 use crate::commands::prelude::*;
+use crate::output::rows::node::quorum_role_cell;
 
 declare!("quorum status", selects: Cluster, needs: [], rights: []);
 
@@ -39,8 +40,8 @@ impl Item for Status {
         for status in items {
             let number = |number: Option<i64>| number.map_or("-".to_owned(), |number| number.to_string());
             page.fields([
-                ("Leader", status.leader.map_or("none".to_owned(), |id| id.to_string())),
-                ("Leader epoch", number(status.leader_epoch.map(i64::from))),
+                ("Active controller", status.leader.map_or("none".to_owned(), |id| id.to_string())),
+                ("Controller epoch", number(status.leader_epoch.map(i64::from))),
                 ("High watermark", number(status.high_watermark)),
                 ("Max voter lag", number(status.max_voter_lag)),
             ]);
@@ -61,7 +62,7 @@ fn table(replicas: &[Replica]) -> Table {
         replicas,
         &[
             ("NODE", |row| Cell::number(row.node)),
-            ("ROLE", |row| Cell::text(row.role).styled_if(row.role == "leader", TextStyle::Good)),
+            ("ROLE", |row| quorum_role_cell(Some(row.role))),
             ("END|LOG END", |row| Cell::maybe(row.log_end_offset)),
             ("LAG", |row| Cell::maybe(row.lag)),
             ("LAST FETCH", |row| age_cell(row.last_fetch_age_ms)),

@@ -82,7 +82,7 @@ impl Item for TokenExpiryRow {
     const KIND: &'static str = "kr.token.expiry/v1";
     const COLUMNS: Columns<Self> = &[
         ("ID", |row| Cell::text(row.id.as_deref().unwrap_or("(by its secret)"))),
-        ("EXPIRES", |row| Cell::text(row.expires_ms.map_or("would be changed".to_owned(), show_time))),
+        ("EXPIRES", |row| row.expires_ms.map_or_else(|| Cell::text("would be changed"), Cell::time)),
     ];
 
     fn name(&self) -> String {

@@ -1,7 +1,6 @@
 //! `kr token list`: lists the tokens that the user owns, may renew or may describe. Secrets are never shown.
 
 use kr_client::admin::{Listing, Principal};
-use kr_text::local_time::show_time;
 
 use super::{TokenRow, principal};
 use crate::commands::prelude::*;
@@ -24,8 +23,9 @@ impl Item for TokenRow {
         ("OWNER", |token| Cell::text(&token.owner)),
         ("REQUESTER", |token| Cell::text_or_dash(token.requester.as_deref())),
         ("RENEWERS", |token| Cell::list(&token.renewers)),
-        ("EXPIRES", |token| Cell::text(show_time(token.expires_ms))),
-        ("AT THE LATEST", |token| Cell::text(show_time(token.max_ms))),
+        ("AT THE LATEST", |token| Cell::time(token.max_ms)),
+        // A narrow terminal has room for one time, and always shows the last column.
+        ("EXPIRES", |token| Cell::time(token.expires_ms)),
     ];
     const IF_EMPTY: &str = "no tokens";
 }

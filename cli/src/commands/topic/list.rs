@@ -13,7 +13,6 @@ use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
 use kr_ops::topic::pattern::NamePattern;
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_with_unit;
-use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
 use super::unused;
@@ -207,12 +206,12 @@ impl TopicRow {
     }
 
     fn last_write(&self) -> Cell {
-        Cell::text(match self.last_write {
-            LastWrite::At(ms) => show_time(ms),
-            LastWrite::Never => "never".to_owned(),
-            LastWrite::Deleted => "records deleted".to_owned(),
-            LastWrite::Unsupported | LastWrite::Unknown => "unknown".to_owned(),
-        })
+        match self.last_write {
+            LastWrite::At(ms) => Cell::time(ms),
+            LastWrite::Never => Cell::text("never"),
+            LastWrite::Deleted => Cell::text("records deleted"),
+            LastWrite::Unsupported | LastWrite::Unknown => Cell::text("unknown"),
+        }
     }
 
     fn groups(&self) -> Cell {

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_ops::topic::measure;
 use kr_ops::topic::partition_set::PartitionSet;
-use kr_text::local_time::{parse_time, show_time};
+use kr_text::local_time::parse_time;
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
@@ -56,7 +56,7 @@ impl Item for TopicOffsetRow {
         ("PARTITION", |row| Cell::number(row.partition)),
         ("AT", |row| Cell::text(&row.at)),
         ("OFFSET", |row| Cell::maybe(row.offset)),
-        ("TIMESTAMP", |row| Cell::text_or_dash(row.timestamp_ms.map(show_time))),
+        ("TIMESTAMP", |row| Cell::time(row.timestamp_ms)),
         ("EPOCH", |row| Cell::maybe(row.leader_epoch)),
     ];
 

@@ -1,8 +1,8 @@
 //! Output of a change in the journal.
 
+use jiff::Timestamp;
 use kr_client::journal::{JournalEntry, Outcome};
 use kr_client::undo::UndoData;
-use kr_text::local_time::show_rfc3339;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -68,7 +68,7 @@ impl Item for ChangeRow {
     const KIND: &'static str = "kr.journal.list/v1";
     const COLUMNS: Columns<Self> = &[
         ("ID", |row| Cell::text(&row.id)),
-        ("AT", |row| Cell::text(show_rfc3339(&row.at))),
+        ("AT", |row| Cell::time(row.at.parse().ok().map(Timestamp::as_millisecond))),
         ("CONTEXT", |row| Cell::text_or_dash(row.context.as_deref())),
         ("ACTION", |row| Cell::text(&row.action)),
         ("TARGETS", |row| Cell::text(first_names(&row.targets))),

@@ -5,5 +5,6 @@ pub mod cause;
 pub mod feature_range;
 pub mod journal;
 pub mod lag;
+pub mod node;
 pub mod partition;
 pub mod producer;

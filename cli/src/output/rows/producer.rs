@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use kr_client::Client;
 use kr_client::admin::{ActiveProducer, TopicPartition};
 use kr_ops::report::{Failure, successes};
-use kr_text::local_time::show_time;
 use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -69,7 +68,7 @@ pub fn table<'a>(rows: impl IntoIterator<Item = &'a ProducerRow>) -> Table {
             ("PRODUCER ID|PRODUCER", |row| Cell::number(row.producer_id)),
             ("EPOCH", |row| Cell::number(row.producer_epoch)),
             ("SEQUENCE", |row| Cell::maybe(row.last_sequence)),
-            ("LAST WRITE", |row| Cell::text_or_dash(row.last_timestamp_ms.map(show_time))),
+            ("LAST WRITE", |row| Cell::time(row.last_timestamp_ms)),
             ("COORDINATOR EPOCH", |row| Cell::maybe(row.coordinator_epoch)),
             ("OPEN SINCE OFFSET", |row| Cell::maybe(row.transaction_start_offset).styled(TextStyle::Warning)),
         ],

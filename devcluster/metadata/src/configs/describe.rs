@@ -252,9 +252,10 @@ impl<'a> Scope<'a> {
                 let resource = (ResourceType::ClientMetrics, name, Source::ClientMetrics);
                 Ok(self.describe_keys(resource, CLIENT_METRICS_KEYS, options, |_| Vec::new()))
             }
-            Some(ResourceType::BrokerLogger) | None => {
-                Err(invalid(format!("Unsupported resource type: {resource_type}")))
+            Some(ResourceType::BrokerLogger) => {
+                Err(invalid("A dev cluster has no loggers to configure".to_owned()))
             }
+            None => Err(invalid(format!("Unsupported resource type: {resource_type}"))),
         }
     }
 

@@ -40,7 +40,7 @@ fn without_leader(facts: &Facts) -> Cause {
                 .to_owned(),
         ),
         _ if has_majority => (
-            "the quorum has no leader, although a majority of controllers runs".to_owned(),
+            "the quorum has no active controller, although a majority of controllers runs".to_owned(),
             "check the network between the controllers, and their logs".to_owned(),
         ),
         0 => (

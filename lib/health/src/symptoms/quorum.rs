@@ -24,7 +24,7 @@ pub const CHECKS: &[Check] = &[
     Check {
         id: CheckId::LostQuorum,
         severity: Severity::Error,
-        title: "the quorum has no leader, or does not answer",
+        title: "the quorum has no active controller, or does not answer",
         fix: "metadata cannot be changed; a majority of the voters must run and reach each other",
         rule: Rule {
             needs: &[Data::Quorum],

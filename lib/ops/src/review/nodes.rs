@@ -101,7 +101,7 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
         after.describe()
     )];
     if is_leader {
-        effects.push("it is the leader of the quorum: another voter will be elected".to_owned());
+        effects.push("it is the active controller: another voter will be elected".to_owned());
     }
 
     let targets = vec![format!("controller/{id}")];

@@ -1,7 +1,6 @@
 //! Output of the change of one partition.
 
 use kr_ops::group::reset::offset_change::OffsetChange;
-use kr_text::local_time::show_time;
 
 use crate::commands::prelude::*;
 
@@ -16,8 +15,8 @@ fn table<'a>(changes: impl Iterator<Item = &'a OffsetChange>) -> Table {
             ("AFTER|NEW", |row| Cell::number(row.new)),
             ("READ AGAIN", |row| Cell::maybe(row.read_again)),
             ("SKIPPED", |row| Cell::maybe(row.skipped)),
-            ("TIME BEFORE", |row| Cell::text_or_dash(row.current_record_ms.map(show_time))),
-            ("TIME AFTER", |row| Cell::text_or_dash(row.new_record_ms.map(show_time))),
+            ("TIME BEFORE", |row| Cell::time(row.current_record_ms)),
+            ("TIME AFTER", |row| Cell::time(row.new_record_ms)),
             ("OUTCOME|NOTE", note),
         ],
     )
