@@ -148,6 +148,9 @@ pub struct ChangeArgs {
     pub dry_run: bool,
     #[command(flatten)]
     pub confirm: ConfirmArgs,
+    /// True if even a routine change needs confirmation.
+    #[arg(skip)]
+    pub always_asks: bool,
 }
 
 /// Option of the commands that change ACLs and credentials.

@@ -466,7 +466,7 @@ fn outcome_of<T>(report: &Report<T>) -> Outcome {
     }
 }
 
-/// Corrects the outcome of steps that have changed nothing, so that `kr undo apply last` skips them.
+/// Corrects the outcome of steps that have changed nothing, so that `kr undo last` skips them.
 fn with_effect(outcome: Outcome, sent: &Sent) -> Outcome {
     match outcome {
         Outcome::Done if !sent.has_effect => Outcome::Unchanged,
@@ -483,7 +483,7 @@ fn is_unknown(error: &CliError) -> bool {
     })
 }
 
-/// Asks for confirmation if the risk or the context requires it.
+/// Asks for confirmation if the risk, the context or the command requires it.
 fn ask_if_required(
     context: &mut Context,
     review: &Review,
@@ -507,7 +507,7 @@ fn ask_if_required(
         Risk::Careful => context.io.is_interactive(),
         Risk::Lossy => true,
     };
-    if !is_risky && !is_protected {
+    if !is_risky && !is_protected && !change.always_asks {
         return Ok(());
     }
 

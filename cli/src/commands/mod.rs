@@ -60,8 +60,7 @@ use crate::inputs::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:
-  kr dev up -d
-  kr topic create orders --partitions 3";
+  kr dev up -d --topic orders:3";
 
 /// Run a local Kafka cluster and administer any other
 ///
@@ -86,16 +85,22 @@ pub enum Command {
     /// select one with --name.
     #[command(subcommand)]
     Dev(dev::DevCommand),
+    /// Manage contexts: named clusters with their settings
+    ///
+    /// A context stores the brokers, client properties and safety rules of a cluster. Create one with
+    /// `kr context add`. Select it for one command with -c, or make it the default with `kr context use`.
+    #[command(subcommand, alias = "contexts")]
+    Context(self::context::ContextCommand),
     /// Create, list, describe, configure and delete topics
     ///
     /// Most verbs take several topics, and read the names as patterns with --regex or --prefix. Preview a
     /// change with --dry-run. To write and read records, use `kr produce` and `kr consume`.
     #[command(subcommand, aliases = ["topics", "t"])]
     Topic(TopicOrRecordsCommand),
-    /// List and describe consumer groups, show their lag, reset their offsets
+    /// List consumer groups, show their lag, reset their offsets
     ///
     /// Works with classic, consumer, share and streams groups. Start with `kr group lag` to see how far
-    /// they are behind, and `kr group explain` to find out why. A group must have no members before you can
+    /// they are behind, and `kr explain GROUP` to find out why. A group must have no members before you can
     /// reset or delete it.
     #[command(subcommand, aliases = ["groups", "g", "consumer-group", "consumer-groups"])]
     Group(group::GroupCommand),
@@ -105,12 +110,25 @@ pub enum Command {
     /// `kr topic add-partitions`. To move their replicas, use `kr reassign`.
     #[command(subcommand, aliases = ["partitions", "p"])]
     Partition(partition::PartitionCommand),
-    /// List, reset, export, import and delete offsets
+    /// List, export, import and delete offsets
     ///
     /// Each partition has a range of offsets, and each consumer group commits the offset that it reads next.
-    /// Only committed offsets can be changed. For a summary of unread records, use `kr group lag`.
+    /// To move committed offsets, use `kr group reset`. For a summary of unread records, use `kr group lag`.
     #[command(subcommand, alias = "offsets")]
     Offset(OffsetCommand),
+    /// List, check, register and delete schemas in a registry
+    ///
+    /// Works with Avro, Protobuf and JSON Schema. The registry comes from the context or from
+    /// --schema-registry-url. To use schemas with records, see `kr produce --encode` and
+    /// `kr consume --decode`.
+    #[command(subcommand, alias = "schemas")]
+    Schema(schema::SchemaCommand),
+    /// See and repair the connectors of Kafka Connect
+    ///
+    /// The workers come from the context or from --connect-url. If a context has them, `kr doctor`,
+    /// `kr pulse` and `kr tui` also report failed tasks.
+    #[command(subcommand, aliases = ["connector", "connectors"])]
+    Connect(connect::ConnectCommand),
     /// Write records to a topic from standard input or files
     ///
     /// By default, each line becomes the value of one record, and all in-sync replicas must acknowledge it.
@@ -135,68 +153,18 @@ pub enum Command {
     /// write. Progress is stored in a consumer group, so a second run skips what was sent. Every group that
     /// reads the original topic gets the record again; `kr topic groups` lists them.
     Resend(resend::ResendArgs),
-    /// Copy topics with the offsets of their groups to a cluster or an archive, and back
+    /// Copy, back up and restore topics with their groups' offsets
     ///
     /// Creates missing topics, copies their records, and translates the committed offsets. If you name
     /// only the source or only the target, the other side is the selected cluster. Repeat the command to
     /// resume a copy or to copy new records. Exits with 3 if --verify finds a loss. To compare configs, use `kr diff`.
     Copy(Box<copy::CopyArgs>),
-    /// List, check, register and delete the schemas of a schema registry
-    ///
-    /// Works with Avro, Protobuf and JSON Schema. The registry comes from the context or from
-    /// --schema-registry-url. To use schemas with records, see `kr produce --encode` and
-    /// `kr consume --decode`.
-    #[command(subcommand, alias = "schemas")]
-    Schema(schema::SchemaCommand),
-    /// See and repair the connectors of Kafka Connect
-    ///
-    /// The workers come from the context or from --connect-url. If a context has them, `kr doctor`,
-    /// `kr pulse` and `kr tui` also report failed tasks.
-    #[command(subcommand, aliases = ["connector", "connectors"])]
-    Connect(connect::ConnectCommand),
     /// Show the partition that a record key belongs to
     ///
     /// Producers hash the key to choose a partition, and client libraries use different hash functions.
     /// `kr key partition` computes the result without writing a record.
     #[command(subcommand)]
     Key(key::KeyCommand),
-    /// Open a live view of the cluster: leaders, ISRs, epochs, consumer lag
-    ///
-    /// Press ? for the list of keys. The view opens even while the cluster is down, and is recorded for
-    /// --replay unless you use --no-record. Without a terminal, use `kr pulse` for a summary and `kr watch`
-    /// for events.
-    Tui(tui::TuiArgs),
-    /// Print a summary of the health of the cluster
-    ///
-    /// Shows the data of the first page of `kr tui`: alarms, the quorum, brokers and unhealthy partitions.
-    /// Groups that are behind or rebalancing are watched for 6 to 30 seconds. Alarms change the exit code
-    /// only with --fail-on alarm. With --listen, it keeps polling and serves metrics.
-    Pulse(pulse::PulseArgs),
-    /// Find problems in the cluster and suggest fixes
-    ///
-    /// Names each cause once, then risky settings. Exits with 3 if a finding reaches the severity of
-    /// --fail-on. Checks whose data cannot be read are listed as skipped, and the command fails. Groups that
-    /// are behind or rebalancing are watched for 6 to 30 seconds. For connection problems, use
-    /// `kr context doctor`.
-    Doctor(doctor::DoctorArgs),
-    /// Explain the problems of a partition, topic, group or broker
-    ///
-    /// Shows each cause that concerns it, with evidence, effects and the next step, and exits with 3 if one
-    /// is an alarm. For measurements of single replicas and members, use `kr partition explain` and
-    /// `kr group explain`.
-    Explain(explain::ExplainArgs),
-    /// Print cluster events as they happen
-    ///
-    /// Prints the events of `kr tui` as lines, such as leader elections, ISR changes and fenced brokers. It
-    /// follows the metadata log if it can, and otherwise polls, which can miss brief changes. It keeps
-    /// running while the cluster is unreachable.
-    Watch(watch::WatchArgs),
-    /// Compare a cluster with a cluster file, or two clusters
-    ///
-    /// Compares definitions such as topics, configs, ACLs and quotas, but no records. Exits with 3 if there
-    /// are differences. If a part cannot be read, the rest is compared and the command fails. `kr export`
-    /// writes a cluster file, and `kr apply` makes a cluster match it.
-    Diff(diff::DiffArgs),
     /// Print internal topics and log files in readable form
     ///
     /// Shows offset commits, the state of groups and transactions, or the metadata log; for other topics,
@@ -209,10 +177,46 @@ pub enum Command {
     /// --rate, latency counts from the planned time of sending. -X sets properties of the producer, such as
     /// linger.ms, which is 5 by default. To see what a topic contains, use `kr topic analyze`.
     Perf(perf::PerfArgs),
+    /// Open a live view of leaders, ISRs, epochs and consumer lag
+    ///
+    /// Press ? for the list of keys. The view opens even while the cluster is down, and is recorded for
+    /// --replay unless you use --no-record. Without a terminal, use `kr pulse` for a summary and `kr watch`
+    /// for events.
+    Tui(tui::TuiArgs),
+    /// Check the whole cluster for problems, and suggest fixes
+    ///
+    /// Names each cause once, then risky settings. Exits with 3 if a finding reaches the severity of
+    /// --fail-on. Checks whose data cannot be read are listed as skipped, and the command fails. Groups that
+    /// are behind or rebalancing are watched for 6 to 30 seconds. For connection problems, use
+    /// `kr context doctor`.
+    Doctor(doctor::DoctorArgs),
+    /// Explain the problems of one topic, partition, group or broker
+    ///
+    /// Shows each cause that concerns it, with evidence, effects and the next step, and exits with 3 if one
+    /// is an alarm. For measurements of single replicas and members, use `kr partition explain` and
+    /// `kr group explain`.
+    Explain(explain::ExplainArgs),
+    /// Print the key figures of the cluster, or serve them as metrics
+    ///
+    /// Shows the data of the first page of `kr tui`: alarms, the quorum, brokers and unhealthy partitions.
+    /// Groups that are behind or rebalancing are watched for 6 to 30 seconds. Alarms change the exit code
+    /// only with --fail-on alarm. With --listen, it keeps polling and serves metrics.
+    Pulse(pulse::PulseArgs),
+    /// Print cluster events as they happen
+    ///
+    /// Prints the events of `kr tui` as lines, such as leader elections, ISR changes and fenced brokers. It
+    /// follows the metadata log if it can, and otherwise polls, which can miss brief changes. It keeps
+    /// running while the cluster is unreachable.
+    Watch(watch::WatchArgs),
+    /// Wait until a condition is true
+    ///
+    /// Exits with 0 once all conditions are true, and with 3 after 60 seconds or the time in --timeout. It
+    /// keeps trying while the cluster is unreachable. To follow the changes meanwhile, use `kr watch`.
+    Wait(wait::WaitArgs),
     /// Show the brokers, controllers and balance of the cluster
     ///
     /// These commands change nothing. Start with `kr cluster info`. For the health of the cluster, use
-    /// `kr pulse` or `kr doctor`.
+    /// `kr doctor`.
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
     /// List, describe and configure brokers
@@ -312,17 +316,18 @@ pub enum Command {
     /// client.
     #[command(subcommand, aliases = ["quotas", "q"])]
     Quota(quota::QuotaCommand),
-    /// Wait until a condition is true
-    ///
-    /// Exits with 0 once all conditions are true, and with 3 after 60 seconds or the time in --timeout. It
-    /// keeps trying while the cluster is unreachable. To follow the changes meanwhile, use `kr watch`.
-    Wait(wait::WaitArgs),
     /// Print the topics, ACLs, quotas and users as a cluster file
     ///
     /// Prints YAML that `kr apply`, `kr diff` and `kr dev up --file` accept. It contains neither passwords
     /// nor records; to save records, use `kr copy`. If a section cannot be read, the rest is printed and
     /// the command fails.
     Export(export::ExportArgs),
+    /// Compare a cluster with a cluster file, or two clusters
+    ///
+    /// Compares definitions such as topics, configs, ACLs and quotas, but no records. Exits with 3 if there
+    /// are differences. If a part cannot be read, the rest is compared and the command fails. `kr export`
+    /// writes a cluster file, and `kr apply` makes a cluster match it.
+    Diff(diff::DiffArgs),
     /// Make the cluster match a cluster file
     ///
     /// Creates and updates topics, ACLs, quotas and users, and deletes unlisted ones only with --prune.
@@ -333,22 +338,15 @@ pub enum Command {
     ///
     /// Shows the last 20 changes to all clusters, newest last; -c or -b selects one cluster. The journal is
     /// a local file, so it lacks changes made with other tools or by other people. Pass an id to
-    /// `kr undo apply` to revert that change.
+    /// `kr undo` to revert that change.
     #[command(after_help = "Examples:\n  kr journal\n  kr journal --limit 100")]
     Journal(journal::JournalArgs),
-    /// Undo a change from the journal
+    /// Undo the last change, or another one from the journal
     ///
-    /// Find the id of the change with `kr journal`, preview the undo with `kr undo show`, and run it with
-    /// `kr undo apply`. Configs, ACLs, quotas and committed offsets can be restored, but deleted records
-    /// cannot.
-    #[command(subcommand)]
-    Undo(undo::UndoCommand),
-    /// Manage contexts: named clusters with their settings
-    ///
-    /// A context stores the brokers, client properties and safety rules of a cluster. Create one with
-    /// `kr context add`. Select it for one command with -c, or make it the default with `kr context use`.
-    #[command(subcommand, alias = "contexts")]
-    Context(self::context::ContextCommand),
+    /// Without an id, shows the last change and asks before undoing it; `kr journal` lists the ids. Restores
+    /// configs, ACLs, quotas and committed offsets, and deletes the topics that the change created. Deleted
+    /// records cannot be restored. If a part cannot be undone, it reverts the rest and exits with 1.
+    Undo(undo::UndoArgs),
     /// Print the completion script for a shell
     ///
     /// Completes commands and options, and except in Nushell also names such as topics and groups. Install
@@ -535,7 +533,7 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Migrate(command) => Box::pin(migrate::run(*command, dev::up_seeded, context)).await,
         Command::Wait(args) => Box::pin(wait::run(&args, context)).await,
         Command::Journal(args) => journal::run(&args, context),
-        Command::Undo(command) => Box::pin(undo::run(command, context)).await,
+        Command::Undo(args) => Box::pin(undo::run(args, context)).await,
         Command::Produce(args) | Command::Topic(TopicOrRecordsCommand::Produce(args)) => {
             Box::pin(produce::run(args, context)).await
         }

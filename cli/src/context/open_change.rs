@@ -32,7 +32,7 @@ impl JournalEntry {
         match (noted, restores) {
             (Err(error), _) => cannot_write(context, &journal, &error),
             (Ok(()), Some(restores)) if context.io.is_interactive() => {
-                context.undo_hints.push(format!("hint: {restores} with `kr undo apply {id}`"));
+                context.undo_hints.push(format!("hint: {restores} with `kr undo {id}`"));
             }
             (Ok(()), _) => {}
         }

@@ -1,8 +1,8 @@
 //! Makes the commands in hints act on the cluster that the user meant.
 //!
 //! A message names a command in backticks, with quoted names and without options that select a cluster. [`Target`] adds
-//! these when the message is printed: after `kr -c prod topic delete orders`, the hint `kr undo apply 7` becomes
-//! `kr undo apply 7 -c prod`.
+//! these when the message is printed: after `kr -c prod topic delete orders`, the hint `kr undo 7` becomes
+//! `kr undo 7 -c prod`.
 
 use std::path::Path;
 

@@ -38,7 +38,10 @@ impl PublishedItem {
 
     /// Returns true if the command or one of its parent commands is registered for these items.
     pub fn covers(&self, command: &str) -> bool {
-        self.commands.iter().any(|named| crate::args::is_below(command, named))
+        let names_it = |published: &Self| published.commands.contains(&command);
+        let names_parent = self.commands.iter().any(|named| crate::args::is_below(command, named));
+        // A subcommand with an item of its own does not print that of its parent.
+        names_it(self) || (names_parent && !inventory::iter::<Self>.into_iter().any(names_it))
     }
 
     /// Returns the name of the schema file in `docs/schemas`.

@@ -12,6 +12,7 @@ use crate::commands::{self, Cli, dev};
 use crate::output::options::{ViewArgs, with_metrics};
 use crate::output::schemas;
 use crate::output::{metrics, watch_option};
+use crate::syntax::split_line::needs_verb;
 use crate::syntax::vocabulary;
 
 /// Options that print the version. Prompts and scripts use them often, so they are handled without building the command
@@ -181,7 +182,7 @@ fn keep_own_names(command: Command, context: &Arg) -> Command {
     command.mut_subcommands(|inner| keep_own_names(inner, context))
 }
 
-/// Command without subcommands.
+/// Command that runs without a further verb.
 #[derive(Debug)]
 pub struct Leaf<'a> {
     /// Words after `kr`, such as `topic list`.
@@ -192,10 +193,10 @@ pub struct Leaf<'a> {
     pub is_hidden: bool,
 }
 
-/// Returns all commands without subcommands, in the order of the help.
+/// Returns all commands that run without a further verb, in the order of the help.
 pub fn leaves(root: &Command) -> Vec<Leaf<'_>> {
     fn visit<'a>(command: &'a Command, path: &mut Vec<&'a str>, is_hidden: bool, found: &mut Vec<Leaf<'a>>) {
-        if !command.has_subcommands() {
+        if !needs_verb(command) {
             found.push(Leaf { path: path.join(" "), command, is_hidden });
         }
         for inner in command.get_subcommands() {
@@ -211,16 +212,13 @@ pub fn leaves(root: &Command) -> Vec<Leaf<'_>> {
 
 /// Adds what commands have in common: output options, `--watch` and other spellings.
 fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command {
-    let command = if command.has_subcommands() {
-        command.mut_subcommands(|inner| {
-            path.push(inner.get_name().to_owned());
-            let finished = finish(inner, path, globals);
-            path.pop();
-            finished
-        })
-    } else {
-        with_output_options(command, path)
-    };
+    let command = command.mut_subcommands(|inner| {
+        path.push(inner.get_name().to_owned());
+        let finished = finish(inner, path, globals);
+        path.pop();
+        finished
+    });
+    let command = if needs_verb(&command) { command } else { with_output_options(command, path) };
     vocabulary::accept_other_spellings(hide_unused_options(command, &path.join(" "), globals))
 }
 

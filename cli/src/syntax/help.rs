@@ -15,10 +15,11 @@ use crate::syntax::split_line::SplitLine;
 /// Headings in the list of commands, each with its first command. [`crate::commands::Command`] defines the order.
 const TOP_HEADINGS: &[(&str, &str)] = &[
     ("Everyday work", "dev"),
-    ("Health", "pulse"),
+    ("Records", "produce"),
+    ("Health", "tui"),
     ("Operations", "cluster"),
     ("Security", "acl"),
-    ("Automation, history and setup", "wait"),
+    ("Cluster files, history and shell setup", "export"),
 ];
 
 /// Headings in the list of the verbs of `kr dev`.
@@ -90,9 +91,7 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
         is_root || is_on_shared_page(arg) || omitted.iter().any(|rare| rare.get_id() == arg.get_id())
     };
 
-    let mut shown = command
-        .clone()
-        .args(globals)
+    let mut shown = with_shared_options_last(command.clone().args(globals))
         .mut_args(|arg| if is_hidden(&arg) { arg.hide(true) } else { compact(arg, is_long) })
         .bin_name(format!("kr {}", path.join(" ")).trim_end())
         .disable_help_flag(true)
@@ -103,6 +102,14 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
         .before_help(about.cloned().unwrap_or_default())
         .after_help(format!("{}\n\n{footer}", after_options(&examples, is_long)).trim_start().to_owned());
     with_headings(&path.join(" "), shown.render_help().to_string().replace(NO_BREAK_SPACE, " "))
+}
+
+/// Moves the output options and the global ones to the end, because clap orders headings by their first option.
+fn with_shared_options_last(command: Command) -> Command {
+    let mut shared: Vec<Arg> = command.get_arguments().filter(|arg| is_shared(arg)).cloned().collect();
+    shared.sort_by_key(|arg| arg.get_help_heading() == Some(GLOBAL));
+    // `mut_arg` removes an argument and appends it again.
+    shared.iter().fold(command, |command, arg| command.mut_arg(arg.get_id(), |same| same))
 }
 
 fn is_shared(arg: &Arg) -> bool {

@@ -64,6 +64,11 @@ impl<'c> SplitLine<'c> {
     }
 }
 
+/// Returns true if a command cannot run without a subcommand. `kr undo` has some, but also takes an operand itself.
+pub(crate) fn needs_verb(command: &Command) -> bool {
+    command.has_subcommands() && command.get_positionals().next().is_none()
+}
+
 /// Returns the option of a command that a word names, and its number of words: two if the next one is its value.
 pub(crate) fn option_in<'c>(command: &'c Command, word: &str) -> Option<(&'c Arg, usize)> {
     let needs_value = |arg: &Arg| {

@@ -8,6 +8,7 @@ mod planned_leaders;
 mod races;
 mod same_risk;
 mod scale;
+mod undo_without_verb;
 
 use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;
@@ -292,10 +293,10 @@ fn change_without_a_response_is_journalled_as_unknown() {
 fn deletion_hint_mentions_that_records_are_lost() {
     let desk = Fixture::with("");
     let ran = desk.at_terminal("yes\n", &["topic", "delete", "orders"]);
-    assert!(ran.stderr.contains("create the topics again, without their records, with `kr undo apply"));
+    assert!(ran.stderr.contains("create the topics again, without their records, with `kr undo"));
     assert!(desk.kr(&["journal"]).stdout.contains("without its records"));
     let ran = desk.at_terminal("", &["topic", "create", "new"]);
-    assert!(ran.stderr.contains("delete what was created with `kr undo apply"), "{}", ran.page());
+    assert!(ran.stderr.contains("delete what was created with `kr undo"), "{}", ran.page());
 }
 
 #[test]
@@ -379,4 +380,15 @@ fn journal_lists_only_the_changes_of_the_selected_cluster() {
     assert_eq!(listed("journal"), [true, true]);
     assert_eq!(listed("-c prod journal"), [true, false]);
     assert_eq!(listed(&format!("-b {other} undo list")), [false, true]);
+}
+
+#[test]
+fn argument_in_the_place_of_another_gets_the_right_form() {
+    for (line, hint) in [
+        ("copy orders --to orders-eu", "--as the target topic"),
+        ("offset import billing offsets.csv", "import FILE GROUP"),
+    ] {
+        let ran = Fixture::with("").line(line);
+        assert!(ran.code == 2 && ran.stderr.contains(hint), "{}", ran.page());
+    }
 }

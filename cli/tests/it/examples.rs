@@ -111,7 +111,7 @@ fn matches_in_all_messages(pattern: &str) -> Vec<(String, String)> {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let (pattern, mut found) = (Regex::new(pattern).unwrap(), Vec::new());
     let packages = "cli devcluster/cluster devcluster/interchange devcluster/node devcluster/traffic lib/client \
-        lib/monitor lib/ops lib/records migrate tui";
+        lib/collect lib/connect lib/copy lib/health lib/monitor lib/ops lib/records migrate tui";
     for package in packages.split(' ') {
         commands_in_messages(&repository.join(package).join("src"), &pattern, &mut found);
     }
@@ -169,6 +169,15 @@ fn hidden_word(root: &Command, line: &str) -> Option<String> {
     None
 }
 
+/// Returns the descriptions of a command, of its options and of its visible subcommands, each with its command.
+fn descriptions(command: &Command) -> Vec<(String, String)> {
+    let options = command.get_arguments().filter(|arg| !arg.is_hide_set()).filter_map(clap::Arg::get_help);
+    let own =
+        options.chain(command.get_long_about()).map(|text| (command.get_name().to_owned(), text.to_string()));
+    let inner = command.get_subcommands().filter(|inner| !inner.is_hide_set()).flat_map(descriptions);
+    own.chain(inner).collect()
+}
+
 #[test]
 fn examples_messages_and_manual_use_only_words_that_the_help_shows() {
     let root = tree::full();
@@ -180,15 +189,20 @@ fn examples_messages_and_manual_use_only_words_that_the_help_shows() {
         examples(leaf.command, &mut own);
         found.extend(own.into_iter().map(|(_, line)| (leaf.path.clone(), line)));
     }
-    let pattern = Regex::new(r"\bkr [^`\n]*").unwrap();
-    for page in
-        glob::glob(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/**/*.md")).unwrap().map(Result::unwrap)
-    {
-        let text = std::fs::read_to_string(&page).unwrap();
-        found.extend(
-            pattern.find_iter(&text).map(|line| (page.display().to_string(), line.as_str().to_owned())),
-        );
+
+    let mut texts = descriptions(&root);
+    for pages in ["README.md", "docs/**/*.md"] {
+        for page in
+            glob::glob(&format!("{}/../{pages}", env!("CARGO_MANIFEST_DIR"))).unwrap().map(Result::unwrap)
+        {
+            texts.push((page.display().to_string(), std::fs::read_to_string(&page).unwrap()));
+        }
     }
+    let pattern = Regex::new(r"\bkr [^`\n]*").unwrap();
+    for (source, text) in texts {
+        found.extend(pattern.find_iter(&text).map(|line| (source.clone(), line.as_str().to_owned())));
+    }
+
     let wrong = found
         .iter()
         .filter_map(|(source, line)| Some(format!("{source}: {line}: {}", hidden_word(&root, line)?)));

@@ -345,7 +345,7 @@ fn completion_reads_the_line_like_the_program_and_offers_values() {
         ("kr -c dev topic desc", "describe"),
         ("kr --profile group topic -c list desc", "describe"),
         ("kr group reset g --to ear", "earliest"),
-        ("kr offset reset g --to=la", "--to=latest"),
+        ("kr group reset g --to=la", "--to=latest"),
         ("kr topic create t -C cleanup.policy=d", "cleanup.policy=delete"),
         ("kr topic config set t cleanup.policy=compact,d", "cleanup.policy=compact,delete"),
         ("kr broker config set 1 unclean.leader.election.enable=f", "unclean.leader.election.enable=false"),

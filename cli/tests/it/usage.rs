@@ -15,7 +15,7 @@ fn help_lists_all_commands() {
 #[test]
 fn help_groups_the_commands_with_dev_first() {
     let help = kr(&["--help"]).stdout;
-    for start in ["Commands:\n Everyday work\n  dev ", "\n Health\n  pulse "] {
+    for start in ["Commands:\n Everyday work\n  dev ", "\n Records\n  produce ", "\n Health\n  tui "] {
         assert!(help.contains(start), "{start}\n{help}");
     }
     assert!(!kr(&["topic", "--help"]).stdout.contains("Everyday work"));
@@ -125,4 +125,52 @@ fn help_points_to_the_options_that_it_omits() {
         short.contains("--racks,") && !short.contains("--racks <") && long.contains("--racks <"),
         "{short}"
     );
+}
+
+#[test]
+fn long_lists_of_options_are_divided_by_headings() {
+    const OPTIONS_MAX: usize = 14;
+    let root = kr::parse::tree::full();
+    for leaf in kr::parse::tree::leaves(&root) {
+        let shown = leaf.command.get_arguments().filter(|arg| !arg.is_hide_set() && !arg.is_positional());
+        let mut headings: Vec<&str> = shown.map(|arg| arg.get_help_heading().unwrap_or("Options")).collect();
+        headings.sort_unstable();
+
+        for section in headings.chunk_by(|a, b| a == b) {
+            assert!(
+                section.len() <= OPTIONS_MAX,
+                "kr {}: divide {:?} with help_heading",
+                leaf.path,
+                section[0]
+            );
+        }
+    }
+}
+
+#[test]
+fn long_pages_begin_with_the_everyday_options_and_end_with_the_global_ones() {
+    for (line, everyday) in [
+        ("dev up --help", ["--detach", "--nodes", "--port"]),
+        ("consume --help", ["--follow", "--json", "--where"]),
+        ("produce --help", ["--key", "--header", "--json"]),
+        ("copy --help", ["--from <", "--to <", "--verify"]),
+        ("migrate check --help", ["--fail-on", "--only", "--report"]),
+    ] {
+        let page = kr(&line.split(' ').collect::<Vec<_>>()).stdout;
+        let sections: Vec<&str> = page
+            .split("\n\n")
+            .filter(|text| text.contains(":\n  -") || text.contains(":\n      --"))
+            .collect();
+
+        assert!(everyday.iter().all(|option| sections[0].contains(option)), "{page}");
+        assert!(sections.last().unwrap().starts_with("Global options:"), "{page}");
+    }
+}
+
+#[test]
+fn help_of_an_unknown_verb_gets_a_hint_with_a_command() {
+    for line in ["topic alter --help", "topic alter -h", "topic alter orders --help"] {
+        let ran = kr(&line.split(' ').collect::<Vec<_>>());
+        assert!(ran.stderr.contains("`kr topic ") && !ran.stderr.contains("hint: \n"), "{}", ran.page());
+    }
 }

@@ -26,11 +26,14 @@ const GUARDS: [(&str, &str); 8] = [
 ];
 
 /// Released commands that repeat another one, each with the command that help shows.
-const NEAR_DUPLICATES: [(&str, &str); 5] = [
+const NEAR_DUPLICATES: [(&str, &str); 8] = [
     ("cluster nodes", "broker list"),
     ("config set", "topic config set"),
+    ("offset reset", "group reset"),
     ("txn producers", "topic producers"),
+    ("undo apply", "undo"),
     ("undo list", "journal"),
+    ("undo show", "undo"),
     ("user describe", "user list"),
 ];
 
@@ -138,6 +141,17 @@ fn near_duplicate_commands_exist_but_are_hidden() {
         |path: &str| tree::leaves(&root).iter().find(|leaf| leaf.path == path).expect(path).is_hidden;
     for (released, shown) in NEAR_DUPLICATES {
         assert!(is_hidden(released) && !is_hidden(shown), "{released}");
+    }
+}
+
+#[test]
+fn help_shows_no_two_commands_with_the_same_description() {
+    let root = tree::full();
+    let mut seen = std::collections::BTreeMap::new();
+    for leaf in shown_leaves(&root) {
+        let title = leaf.command.get_about().map(ToString::to_string).unwrap_or_default();
+        assert!(!title.starts_with("Same as"), "hide `kr {}`", leaf.path);
+        assert_eq!(seen.insert(title, leaf.path.clone()), None, "hide it or `kr {}`", leaf.path);
     }
 }
 

@@ -81,8 +81,9 @@ impl BlockingTransaction {
             );
         }
         format!(
-            "it hangs if its last write is older than transaction.max.timeout.ms; see `kr txn producers {}`, and `kr txn abort --help`",
-            operand(&self.topic_partition.to_string())
+            "it hangs if its last write is older than transaction.max.timeout.ms; see `kr topic producers -p {} {}`, and `kr txn abort --help`",
+            self.topic_partition.partition,
+            operand(&self.topic_partition.topic)
         )
     }
 }

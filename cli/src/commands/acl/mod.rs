@@ -35,7 +35,7 @@ pub enum AclCommand {
     /// Remove ACLs
     ///
     /// Removes every ACL that matches the filter, so preview it with --dry-run. Unlike in `kr acl list`, a
-    /// resource name matches only literal ACLs unless you add --prefix or --pattern. `kr undo apply`
+    /// resource name matches only literal ACLs unless you add --prefix or --pattern. `kr undo`
     /// restores removed ACLs.
     #[command(aliases = ["rm", "delete"])]
     Remove(remove::RemoveArgs),

@@ -13,11 +13,11 @@ use crate::commands::prelude::*;
 /// Verbs of `kr broker`.
 #[derive(Debug, Subcommand)]
 pub enum BrokerCommand {
-    /// List brokers, including fenced ones
+    /// List brokers, including those that are down
     ///
     /// Shows each broker with its address, rack, and number of leaders and replicas. If the cluster does
-    /// not report fenced brokers, those that still have replicas appear without an address. For details,
-    /// use `kr broker describe`.
+    /// not report fenced brokers, those that still have replicas appear without an address. A fenced
+    /// broker counts as down, even if its process still runs. For details, use `kr broker describe`.
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr broker list\n  kr broker list --fenced")]
     List(list::ListArgs),
@@ -38,7 +38,7 @@ pub enum BrokerCommand {
     /// Move the leadership of all partitions off brokers, without copying data
     ///
     /// Use it for a broker that is slow or needs maintenance. The broker keeps its replicas, but comes last in
-    /// their order, so that Kafka does not hand the leadership back. `kr undo apply last` restores the order
+    /// their order, so that Kafka does not hand the leadership back. `kr undo` restores the order
     /// and the leaders.
     #[command(after_help = "Examples:\n  kr broker demote 3 --dry-run\n  kr broker demote 3")]
     Demote(demote::DemoteArgs),

@@ -46,7 +46,7 @@ pub enum ConfigCommand {
     Get(GetArgs),
     /// Set configs: KEY=VALUE..
     ///
-    /// Changes only the keys that you give, and shows their old and new values. `kr undo apply` reverts the
+    /// Changes only the keys that you give, and shows their old and new values. `kr undo` reverts the
     /// change.
     Set(PairArgs),
     /// Remove overrides, so that the default applies again

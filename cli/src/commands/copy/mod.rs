@@ -32,7 +32,7 @@ Examples:
   kr copy --regex '.*' --to-archive backup.kra
   kr copy --from-archive backup.kra --list";
 
-const SIDES: &str = "Source and target";
+const SIDES: &str = "Details of the source and target";
 const SELECTION: &str = "Selection";
 
 /// Arguments of `kr copy`.
@@ -42,18 +42,16 @@ pub struct CopyArgs {
     #[command(flatten)]
     topics: TopicSelection,
     /// Cluster to read: a context, or HOST:PORT of a broker [default: the selected cluster]
-    #[arg(long, value_name = "CONTEXT", help_heading = SIDES)]
-    #[arg(add = Names::Contexts)]
+    #[arg(long, value_name = "CONTEXT", add = Names::Contexts)]
     from: Option<String>,
     /// Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
-    #[arg(long, value_name = "CONTEXT", help_heading = SIDES)]
-    #[arg(add = Names::Contexts)]
+    #[arg(long, value_name = "CONTEXT", add = Names::Contexts)]
     to: Option<String>,
     /// Read this archive, by default with all its topics; - is standard input
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "tail"], help_heading = SIDES)]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "tail"])]
     from_archive: Option<PathBuf>,
     /// Write or continue this archive; - is standard output
-    #[arg(long, value_name = "FILE", conflicts_with_all = ONLY_TO_CLUSTERS, help_heading = SIDES)]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ONLY_TO_CLUSTERS)]
     to_archive: Option<PathBuf>,
     /// Report gaps since this earlier archive, or `none` [default: with --verify, the newest one whose name differs only in numbers]
     #[arg(long, value_name = "FILE", requires = "to_archive", conflicts_with_all = ONLY_TO_CLUSTERS, help_heading = SIDES)]
@@ -206,7 +204,10 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
     }
     if args.from.is_some() || args.to.is_some() {
         let name = args.from.as_deref().unwrap_or("the source");
-        context.switch_cluster(args.to.as_deref().map_or(selected, |to| context.options_for(to)), name)?;
+        let target = args.to.as_deref().map_or(selected, |to| context.options_for(to));
+        context
+            .switch_cluster(target, name)
+            .map_err(|error| error.hint("--to names the target cluster, and --as the target topic"))?;
     }
     to_cluster(args, source, context).await
 }

@@ -86,7 +86,7 @@ impl WaitArgs {
         if !has_faults && let Some(partitions) = offline_partitions(&status) {
             let error =
                 CliError::new(Kind::Condition, format!("all nodes run, but none can lead {partitions}"));
-            return Err(error.hint("see the cause with `kr partition explain`"));
+            return Err(error.hint("see the cause with `kr doctor`"));
         }
         warn_of_offline_partitions(&status, context);
         Ok(())

@@ -6,12 +6,8 @@ use crate::commands::prelude::*;
 /// Verbs for committed offsets.
 #[derive(Debug, Subcommand)]
 pub enum CommittedOffsetCommand {
-    /// Reset the committed offsets of consumer groups
-    ///
-    /// Use it to read records again or to skip them. The group must have no members, so stop its consumers
-    /// first. Preview the new offsets with --dry-run. `kr undo apply` reverts a reset, except for share
-    /// groups. `kr group reset` is the same command.
-    #[command(after_help = reset::EXAMPLES.replace("kr group ", "kr offset "))]
+    /// Same as `kr group reset`
+    #[command(hide = true)]
     Reset(Box<reset::ResetArgs>),
     /// Export committed offsets to a file
     ///
@@ -22,7 +18,7 @@ pub enum CommittedOffsetCommand {
     ///
     /// Reads any format of `kr offset export`, or the output of kafka-consumer-groups. Name the group if the
     /// file has no column for it, as in the CSV of a single group. The groups must have no members.
-    /// `kr undo apply` reverts an import, except for share groups.
+    /// `kr undo` reverts an import, except for share groups.
     Import(Box<reset::ImportArgs>),
     /// Delete committed offsets of topics that no member reads
     ///

@@ -189,7 +189,7 @@ async fn leaderless(client: &Client) -> Option<Failure> {
         "{without} of {all} partitions of {OFFSETS} have no leader: their groups are missing from the list"
     );
     let failure = Failure::new("COORDINATOR_NOT_AVAILABLE", OFFSETS, message)
-        .hint("right after a restart, try again; otherwise see `kr partition explain`");
+        .hint("right after a restart, try again; otherwise see `kr doctor`");
     Some(failure)
 }
 

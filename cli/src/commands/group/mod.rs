@@ -40,15 +40,15 @@ pub enum GroupCommand {
     ///
     /// By default, shows a summary and the lag of each partition. Use --section for members and their
     /// assignments; JSON output always has all sections. If the group makes no progress, use
-    /// `kr group explain`.
+    /// `kr explain GROUP`.
     Describe(describe::DescribeArgs),
     /// Show the lag of groups, in records and time
     ///
     /// Lag is the distance from the committed offset to the end of a partition. By default, shows all
     /// groups with one row per topic. --time adds the age of the oldest unread record. To find out why a
-    /// group is behind, use `kr group explain`.
+    /// group is behind, use `kr explain GROUP`.
     Lag(lag::LagArgs),
-    /// Diagnose groups that are stuck, rebalancing, slow or stopped
+    /// Measure the progress of groups, in more detail than `kr explain`
     ///
     /// Observes each group up to three times, by default 6 seconds apart, and prints a verdict with its
     /// evidence. Exits with 3 if it finds a problem, or with --fail-on alarm only for an alarm. To see the
@@ -63,7 +63,7 @@ pub enum GroupCommand {
     ///
     /// Use it to read records again or to skip them. The group must have no members, so stop its consumers
     /// first. Preview the new offsets with --dry-run, or save the old ones with `kr offset export`.
-    /// `kr undo apply` reverts a reset, except for share groups.
+    /// `kr undo` reverts a reset, except for share groups.
     #[command(alias = "reset-offsets")]
     Reset(Box<reset::ResetArgs>),
     /// Same as `kr offset export`
@@ -82,7 +82,7 @@ pub enum GroupCommand {
     Clone(copy::CloneArgs),
     /// Delete groups with their committed offsets
     ///
-    /// A group must have no members, so stop its consumers first. `kr undo apply` restores the offsets,
+    /// A group must have no members, so stop its consumers first. `kr undo` restores the offsets,
     /// except those of share groups. To delete the offsets of only some topics, use
     /// `kr offset delete`.
     #[command(alias = "rm")]

@@ -5,7 +5,7 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::syntax::help::is_prose;
-use crate::syntax::split_line::SplitLine;
+use crate::syntax::split_line::{SplitLine, needs_verb};
 
 /// Sections of kr(1), each with its terms and their meanings.
 const REFERENCE: [(&str, &[(&str, &str)]); 3] = [
@@ -156,7 +156,7 @@ fn render(man: &Man, command: &Command, opening: &Roff, closing: &Roff) -> std::
     man.render_title(&mut text)?;
     man.render_name_section(&mut text)?;
     opening.to_writer(&mut text)?;
-    if command.has_subcommands() {
+    if needs_verb(command) {
         man.render_subcommands_section(&mut text)?;
     }
     man.render_options_section(&mut text)?;

@@ -15,7 +15,7 @@ pub enum PartitionCommand {
     /// List partitions with leaders, replicas and offsets
     ///
     /// By default, lists the partitions of all topics except Kafka's internal ones. Find unhealthy ones
-    /// with --under-replicated or --offline, and the cause with `kr partition explain`.
+    /// with --under-replicated or --offline, and the cause with `kr explain PARTITION`.
     #[command(alias = "ls")]
     List(list::ListArgs),
     /// Show the state of each replica
@@ -35,7 +35,7 @@ pub enum PartitionCommand {
     /// Elects preferred leaders, or any live replica with --unclean. An unclean election can lose records.
     #[command(hide = true)]
     Elect(elect::ElectArgs),
-    /// Explain why partitions are under-replicated or have no leader
+    /// Measure the progress of replicas, in more detail than `kr explain`
     ///
     /// Measures each replica twice to tell slow replicas from stuck ones, and prints the evidence. Without
     /// arguments, explains up to 20 unhealthy partitions. Findings do not change the exit code; for a check

@@ -1,4 +1,4 @@
-//! `kr undo show` and `apply`: compare the current state with the journal, and undo a change.
+//! `kr undo`: compares the current state with the journal, and undoes a change.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use crate::change::journal::entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 
-declare!("undo show" | "undo apply", selects: Cluster, needs: [], rights: []);
+declare!("undo" | "undo show" | "undo apply", selects: Cluster, needs: [], rights: []);
 
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]
@@ -32,12 +32,12 @@ pub struct ShowArgs {
     id: String,
 }
 
-/// Arguments of `kr undo apply`.
+/// Arguments of `kr undo`.
 #[derive(Debug, Args)]
 pub struct ApplyArgs {
-    /// Id of the change or its first characters, or `last`
+    /// Id of the change or its first characters, or `last` [default: the last change, after confirmation]
     #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
-    id: String,
+    id: Option<String>,
     /// Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
     #[arg(long = "unsafe", alias = "anyway")]
     anyway: bool,
@@ -46,6 +46,14 @@ pub struct ApplyArgs {
     secrets: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,
+}
+
+impl ApplyArgs {
+    /// Returns true if the command line has none of these arguments.
+    pub(super) fn is_empty(&self) -> bool {
+        let Self { id, anyway, secrets, change } = self;
+        id.is_none() && !anyway && secrets.is_empty() && !change.dry_run && !change.confirm.yes
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -73,7 +81,7 @@ impl Item for UndoRow {
     const IF_EMPTY: &str = "nothing to undo";
 }
 
-published!(UndoRow, "undo apply", "undo show");
+published!(UndoRow, "undo", "undo apply", "undo show");
 
 impl From<&RestoredValue> for UndoRow {
     fn from(step: &RestoredValue) -> Self {
@@ -100,11 +108,14 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
     print(Report::of(parts::values(&parts::read(&client, &undo).await?)), context)
 }
 
-/// Runs `kr undo apply`: restores the values that a change in the journal has replaced.
+/// Runs `kr undo`: restores the values that a change in the journal has replaced.
 ///
-/// Without `--anyway`, it refuses if these values have changed since.
-pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = find_change_to_undo(&args.id, context)?;
+/// Without `--unsafe`, it refuses if these values have changed since.
+pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
+    // A user who names no change may not know which one is the last.
+    args.change.always_asks = args.id.is_none();
+
+    let entry = find_change_to_undo(args.id.as_deref().unwrap_or("last"), context)?;
     let undo = undo_data_of(&entry)?;
     if !args.secrets.is_empty() && !matches!(undo, UndoData::Connectors { .. }) {
         return Err(CliError::usage(format!("{} has changed no connector", entry.id)).hint("omit --secret"));
@@ -113,13 +124,13 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     match &undo {
         UndoData::Registry { urls, changes } => {
             let selected = select_registry(&entry, urls, context)?;
-            apply_to_registry(args, &entry, (&selected, changes), context).await
+            apply_to_registry(&args, &entry, (&selected, changes), context).await
         }
         UndoData::Connectors { urls, changes } => {
             let connect = select_workers(&entry, urls, context)?;
-            apply_to_connectors(args, &entry, (&connect, changes), context).await
+            apply_to_connectors(&args, &entry, (&connect, changes), context).await
         }
-        _ => apply_to_cluster(args, &entry, &undo, context).await,
+        _ => apply_to_cluster(&args, &entry, &undo, context).await,
     }
 }
 

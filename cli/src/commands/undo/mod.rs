@@ -14,12 +14,28 @@ use crate::output::rows::journal::ChangeRow;
 
 declare!("undo list", selects: Cluster, needs: [], rights: []);
 
-/// Verbs of `kr undo`.
+const EXAMPLES: &str = "\
+Examples:
+  kr undo
+  kr undo --dry-run
+  kr undo 20260131-120000-2fc5 --yes";
+
+/// Arguments of `kr undo`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct UndoArgs {
+    #[command(flatten)]
+    own: apply::ApplyArgs,
+    #[command(subcommand)]
+    verb: Option<UndoCommand>,
+}
+
+/// Verbs of earlier releases, which the help does not show.
 #[derive(Debug, Subcommand)]
 pub enum UndoCommand {
     /// List the changes that can be undone
     ///
-    /// Shows those entries of `kr journal` that `kr undo apply` can revert.
+    /// Shows those entries of `kr journal` that `kr undo` can revert.
     #[command(alias = "ls")]
     #[command(hide = true)]
     List,
@@ -27,21 +43,23 @@ pub enum UndoCommand {
     ///
     /// Compares the current values with those in the journal, and changes nothing. The selected cluster
     /// must be the one that was changed. Find the id with `kr journal`, and revert the change with
-    /// `kr undo apply`.
-    #[command(after_help = "Examples:\n  kr undo show last")]
+    /// `kr undo`.
+    #[command(hide = true)]
     Show(apply::ShowArgs),
-    /// Undo a change
-    ///
-    /// Restores the state before a change in `kr journal`, which also deletes topics that it created. If
-    /// someone has changed the same thing since, it requires --unsafe. If a part cannot be restored, it
-    /// reverts the rest and exits with 1. Preview it with `kr undo show`.
-    #[command(after_help = "Examples:\n  kr undo apply last\n  kr undo apply last --dry-run")]
+    /// Same as `kr undo`
+    #[command(hide = true)]
     Apply(apply::ApplyArgs),
 }
 
-/// Runs a subcommand of `kr undo`.
-pub async fn run(command: UndoCommand, context: &mut Context) -> Result<Exit, CliError> {
-    match command {
+/// Runs `kr undo`.
+pub async fn run(args: UndoArgs, context: &mut Context) -> Result<Exit, CliError> {
+    // The verb would ignore them, so `kr undo --dry-run apply last` would make the change.
+    if args.verb.is_some() && !args.own.is_empty() {
+        return Err(CliError::usage("the id and the options cannot come before a verb")
+            .hint("omit the verb, as in `kr undo ID --dry-run`"));
+    }
+
+    match args.verb.unwrap_or(UndoCommand::Apply(args.own)) {
         UndoCommand::List => {
             let rows = selected_entries(context)?
                 .into_iter()
@@ -51,6 +69,6 @@ pub async fn run(command: UndoCommand, context: &mut Context) -> Result<Exit, Cl
             context.show(&Report::of(rows))
         }
         UndoCommand::Show(args) => apply::show(&args, context).await,
-        UndoCommand::Apply(args) => apply::apply(&args, context).await,
+        UndoCommand::Apply(args) => apply::apply(args, context).await,
     }
 }

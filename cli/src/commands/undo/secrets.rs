@@ -1,4 +1,4 @@
-//! `--secret` of `kr undo apply`: values of a connector that the journal does not keep.
+//! `--secret` of `kr undo`: values of a connector that the journal does not keep.
 
 use std::collections::BTreeMap;
 

@@ -21,7 +21,7 @@ use kr_kafka::secrets::redact;
 use kr_text::shell;
 
 use crate::parse::tree;
-use crate::syntax::split_line::SplitLine;
+use crate::syntax::split_line::{SplitLine, needs_verb};
 use defaults::{Tool, Translation};
 use rules::Rewritten;
 pub(crate) use scripts::{is_only_run, script_flag_hint};
@@ -54,8 +54,8 @@ impl Guess {
     ///
     /// Each step rewrites one candidate line into zero or more new ones. A line that nothing rewrites is a result.
     pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
-        let mut guess = Self::default();
         let start = SplitLine::of(root, typed);
+        let mut guess = Self { fallback: help_hint(&start), ..Self::default() };
         if let Some(advice) = scripts::advice_to_run(root, &start) {
             guess.notes.push(advice);
             return guess;
@@ -94,6 +94,10 @@ impl Guess {
 
     /// Rewrites a line once: by a rule, else by the flags of Kafka's scripts, else by a search in the command tree.
     fn rewrite(&mut self, root: &Command, line: &SplitLine<'_>) -> Rewritten {
+        if matches!(&line.rest[..], [word] if word == "--help" || word == "-h") {
+            return Rewritten::Lines(Vec::new());
+        }
+
         let words = [&line.path[..], &line.rest].concat();
         if let Some((pattern, rewritten)) = rules::apply(&words) {
             self.patterns.push(pattern);
@@ -102,8 +106,7 @@ impl Guess {
 
         Rewritten::Lines(match scripts::translate_flag(root, line, &mut self.notes) {
             Some(words) => vec![words],
-            None if line.rest == ["--help"] => Vec::new(),
-            None if line.command.has_subcommands() => return search::commands(root, line),
+            None if needs_verb(line.command) => return search::commands(root, line),
             None => Vec::from_iter(search::arguments(root, line)),
         })
     }
@@ -163,7 +166,7 @@ fn files_to_produce(matches: &ArgMatches) -> Vec<PathBuf> {
 
 fn help_hint(line: &SplitLine<'_>) -> String {
     let path: String = line.path.iter().flat_map(|name| [name, " "]).collect();
-    let items = if line.command.has_subcommands() { "commands" } else { "options" };
+    let items = if needs_verb(line.command) { "commands" } else { "options" };
     format!("list the {items} with `kr {path}--help`")
 }
 

@@ -112,7 +112,10 @@ fn equivalents(line: &SplitLine<'_>, flag: &str) -> Vec<&'static str> {
 /// Returns the positions of the flags that the command does not have.
 fn foreign_flags(root: &Command, line: &SplitLine<'_>) -> Vec<usize> {
     let is_foreign = |word: &str| {
-        word.starts_with("--") && option_in(line.command, word).or(option_in(root, word)).is_none()
+        // clap adds `--help` only when it parses a line.
+        word.starts_with("--")
+            && word != "--help"
+            && option_in(line.command, word).or(option_in(root, word)).is_none()
     };
     (0..line.rest.len()).filter(|at| is_foreign(&line.rest[*at])).collect()
 }

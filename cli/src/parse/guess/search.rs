@@ -19,7 +19,7 @@ const SYNONYMS: [&[&str]; 5] = [
 ];
 
 /// Nouns with the words that go before a name without a verb, as in `kr offsets orders`.
-const BEFORE_A_NAME: [(&str, &str); 8] = [
+const BEFORE_A_NAME: [(&str, &str); 7] = [
     ("offset", "offset list"),
     ("partition", "partition list"),
     ("group offsets", "offset list --group"),
@@ -27,7 +27,6 @@ const BEFORE_A_NAME: [(&str, &str); 8] = [
     ("topic config", "topic config get"),
     ("broker config", "broker config get"),
     ("group config", "group config get"),
-    ("undo", "undo apply"),
 ];
 
 /// Returns the lines that may be meant by one that ends at a noun. They start with their command.
@@ -104,9 +103,6 @@ fn help_of_nested(path: &[String], nested: &[String]) -> String {
 fn with_default_command(path: &[String], rest: &[String]) -> Option<Vec<String>> {
     let (noun, default_command) = BEFORE_A_NAME.iter().find(|(noun, _)| *noun == path.join(" "))?;
     let (word, after) = rest.split_first()?;
-    if *noun == "undo" && word != "last" && !word.contains(|c: char| c.is_ascii_digit()) {
-        return None;
-    }
     if synonyms_of(word).next().is_some() {
         let only_reads = synonyms_of(word).any(|verb| verb == "get");
         return only_reads.then(|| join_line(&[], default_command, after));

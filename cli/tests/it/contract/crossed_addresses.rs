@@ -18,6 +18,7 @@ const MORE_ROWS: &[Row] = &[
     row("group internal-topics delete", Effect::Changes, "billing", "", ""),
     row("perf", Effect::Changes, "-t orders --only write -n 3", "", ""),
     row("produce", Effect::Streams, "orders -p 0 --acks 0", "", ""),
+    row("undo", Effect::Changes, "", "", ""),
     row("undo apply", Effect::Changes, "last", "", ""),
 ];
 
@@ -60,7 +61,7 @@ fn second_cluster_never_changes() {
         check_rule(writing_commands(), |row| {
             let test = TestRun::new();
             test.cluster.state().apis.insert(ApiKey::UnregisterController as i16, (0, 0));
-            if row.leaf == "undo apply" {
+            if row.leaf.starts_with("undo") {
                 test.run("group reset", "billing -t orders --to earliest --yes", &[]);
             }
             let second = cross(&test, brokers);

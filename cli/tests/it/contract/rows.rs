@@ -106,6 +106,7 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("export", "cli/tests/dev/cluster_file.rs: it prints a file"),
     ("diff", "cli/tests/it/diff.rs: it asks two clusters"),
     ("context doctor", "cli/tests/it/contexts.rs: it reports what it cannot reach"),
+    ("undo", "cli/tests/it/changes.rs: it needs an earlier change"),
     ("undo show", "cli/tests/it/changes.rs: it needs an earlier change"),
     ("undo apply", "cli/tests/it/changes.rs: it needs an earlier change"),
     ("context trust", "cli/src/config/project.rs: it needs a project"),

@@ -146,7 +146,7 @@ pub(crate) fn no_leader(case: &GroupEvidence) -> Option<GroupFinding> {
         FindingId::NoLeader,
         format!("{} cannot be read", counted(evidence.len(), "partition")),
         evidence,
-        "the partition has no leader, or the topic was deleted; see `kr partition explain`",
+        "the partition has no leader, or the topic was deleted; see `kr explain TOPIC`",
     )
     .map(|found| found.because(Some("a partition cannot be read".to_owned())))
 }

@@ -32,7 +32,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::UnderMinIsr,
         severity: Severity::Error,
         title: "fewer replicas in sync than min.insync.replicas",
-        fix: "producers with acks=all are rejected; find the cause with `kr partition explain`",
+        fix: "producers with acks=all are rejected; find the cause with `kr explain TOPIC-PARTITION`",
         rule: Rule {
             needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| {
@@ -47,7 +47,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::AtMinIsr,
         severity: Severity::Warning,
         title: "in-sync replicas are at min.insync.replicas",
-        fix: "one more failure stops producers with acks=all; find the cause with `kr partition explain`",
+        fix: "one more failure stops producers with acks=all; find the cause with `kr explain TOPIC-PARTITION`",
         rule: Rule {
             needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| {
@@ -65,7 +65,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::UnderReplicated,
         severity: Severity::Warning,
         title: "under-replicated partition",
-        fix: "find the cause with `kr partition explain TOPIC-PARTITION`",
+        fix: "find the cause with `kr explain TOPIC-PARTITION`",
         rule: Rule {
             needs: &[Data::Topics, Data::Replicas],
             judge: |facts| {

@@ -76,8 +76,6 @@ pub(super) fn failure(id: &str, name: &str, missing: &[String]) -> Failure {
         "cannot restore connector \"{name}\" without the earlier value of {}: the journal keeps no secrets",
         comma_separated(missing)
     );
-    Failure::new("NOT_RESTORED", name, message).hint(format!(
-        "run `kr undo apply {id} {}`; in a script, use env:NAME or file:PATH",
-        options.join(" ")
-    ))
+    Failure::new("NOT_RESTORED", name, message)
+        .hint(format!("run `kr undo {id} {}`; in a script, use env:NAME or file:PATH", options.join(" ")))
 }

@@ -76,7 +76,7 @@ pub fn check_unchanged(entry: &JournalEntry, values: &[RestoredValue]) -> Result
         let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
         let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
         return Err(OpsError::new(Kind::Refused, message)
-            .hint(format!("compare the values with `kr undo show {}`", entry.id))
+            .hint(format!("compare the values with `kr undo {} --dry-run --unsafe`", entry.id))
             .hint("to undo it anyway, add --unsafe"));
     }
     Ok(())

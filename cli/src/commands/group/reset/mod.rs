@@ -35,7 +35,7 @@ use offset_change::ResetRow;
 declare!("group reset" | "offset reset", selects: Cluster, needs: [Records], rights: [ReadGroup, ReadTopic]);
 declare!("offset import", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic]);
 
-pub(super) const EXAMPLES: &str = "\
+const EXAMPLES: &str = "\
 Examples:
   kr group reset billing --topic orders --to earliest --dry-run
   kr group reset billing --topic orders:0,3 --to -1h
@@ -181,7 +181,8 @@ fn parse_target(text: &str) -> Result<Target, CliError> {
 
 fn read_file(target: &Target, context: &mut Context) -> Result<Option<FileOffsets>, CliError> {
     let Target::File(path) = target else { return Ok(None) };
-    let text = read_text(&path.to_string_lossy(), context)?;
+    let text = read_text(&path.to_string_lossy(), context)
+        .map_err(|error| error.hint("the file comes first in `kr offset import FILE GROUP`"))?;
     let parsed = offsets_file::read(&text).map_err(|error| {
         CliError::usage(format!("cannot use the offsets in {}", path.display())).caused_by(error)
     });

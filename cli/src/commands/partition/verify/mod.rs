@@ -210,7 +210,7 @@ fn not_compared(partition: &TopicPartition, leader: Option<NodeId>) -> Failure {
         Some(leader) => ("INCOMPLETE", format!("its leader, broker {leader}, does not report its offsets")),
     };
     let message = format!("cannot compare the replicas of {partition}: {why}");
-    Failure::new(name, partition.to_string(), message).hint("find the cause with `kr partition explain`")
+    Failure::new(name, partition.to_string(), message).hint("find the cause with `kr doctor`")
 }
 
 /// Returns a failure for each broker whose replicas were not compared.

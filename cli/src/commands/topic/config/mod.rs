@@ -23,7 +23,7 @@ pub enum ConfigCommand {
     /// Set configs: TOPIC.. KEY=VALUE..
     ///
     /// Changes only the keys that you give, and shows their old and new values. Times and sizes accept
-    /// units, such as 7d or 1Gi. `kr undo apply` restores the old values, but not records that a shorter
+    /// units, such as 7d or 1Gi. `kr undo` restores the old values, but not records that a shorter
     /// retention has deleted.
     #[command(after_help = change::SET_EXAMPLES)]
     Set(change::PairArgs),
