@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use kr_client::Client;
 use kr_client::admin::{GroupListing, Listing, TopicPartition};
+use kr_client::{Client, ErrorCode};
 use kr_collect::{GroupSurvey, NodeRequest, Survey};
 use kr_health::{Data, Expectations};
 use kr_wire::ids::NodeId;
@@ -86,7 +86,10 @@ pub(super) async fn listed_groups(
 
 /// Asks single nodes for the causes of failures.
 pub async fn nodes(client: &Client, request: &NodeRequest) -> Observation {
-    let (facts, errors) = request.send(client).await;
+    let (facts, mut errors) = request.send(client).await;
+    // Such a broker has left the cluster during this poll. Only the disks of brokers in service are examined.
+    errors.retain(|(.., error)| error.code() != Some(ErrorCode::BROKER_NOT_AVAILABLE));
+
     let mut gaps =
         errors.iter().filter(|(data, ..)| *data == Data::LogDirs).map(|(.., error)| convert::gap(error));
     let gap = gaps.find(|gap| !matches!(gap, UnknownReason::Unsupported(_)));

@@ -333,7 +333,12 @@ pub async fn disks(client: &Client, id: NodeId) -> BrokerDisks {
 
 /// Returns all groups, and the reasons why some may be missing.
 pub async fn groups(client: &Client) -> Result<(Vec<crate::snapshot::Group>, Vec<UnknownReason>), Error> {
-    let (listed, failed) = client.list_groups().await?;
+    let (mut listed, mut failed) = client.list_groups().await?;
+    // Other brokers take over the groups of one that has just left the cluster.
+    if failed.iter().any(|(id, _)| client.view().broker(*id).is_none()) {
+        (listed, failed) = client.list_groups().await?;
+    }
+
     let gaps = failed.iter().map(|(_, error)| convert::gap(error)).collect();
     Ok((listed.iter().map(convert::group).collect(), gaps))
 }

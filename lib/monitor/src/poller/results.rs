@@ -235,6 +235,11 @@ impl Poller {
                 self.polls.ask_now(PollTask::EffectiveConfigs);
             }
             match &event.change {
+                // These polls were incomplete if they ran between the failure of the broker and its fencing.
+                Change::Fence(_) => {
+                    self.polls.repeat_soon(PollTask::GroupList, now);
+                    self.polls.repeat_soon(PollTask::Transactions, now);
+                }
                 Change::Unfence(broker) => self.polls.ask_now(PollTask::Pulse(broker.broker)),
                 // If a leader changed, a broker has often failed, or the controller in ZooKeeper mode.
                 Change::Leader { .. } if !self.follows_log => self.polls.ask_now(PollTask::Shape),

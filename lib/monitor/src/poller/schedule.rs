@@ -332,6 +332,14 @@ impl PollSchedule {
         }
     }
 
+    /// Repeats a poll after a moment in which the brokers can apply a change. A run that is under way does not count.
+    pub fn repeat_soon(&mut self, poll_task: PollTask, now: Mono) {
+        if let Some(entry) = self.entries.get_mut(&poll_task) {
+            entry.is_outdated |= entry.is_running;
+        }
+        self.ask_again(poll_task, now + DEBOUNCE);
+    }
+
     /// Records the cost of a request.
     pub fn spent(&mut self, requests: u32, bytes: u64) {
         self.requests -= f64::from(requests);

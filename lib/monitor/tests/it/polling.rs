@@ -401,3 +401,27 @@ async fn poll_without_changes_keeps_the_known_topics() {
     assert_eq!((&*second[0].name, &*second[1].name), ("busy", "quiet"));
     assert!(Arc::ptr_eq(&first[1], &second[1]));
 }
+
+#[tokio::test]
+async fn list_of_groups_is_complete_without_a_broker_that_has_left() {
+    const LIST_GROUPS: i16 = 16;
+    for (leaves, error) in [(true, ErrorCode::NETWORK_EXCEPTION), (false, ErrorCode::UNKNOWN_SERVER_ERROR)] {
+        let cluster = FakeCluster::start(2);
+        cluster.script(move |seen, state| {
+            if seen.header.api_key != LIST_GROUPS || seen.node != 2 {
+                return None;
+            }
+            if leaves {
+                state.brokers.remove(&2);
+            }
+            Some(respond(seen, ListGroupsResponse::default().with_error_code(error.0).into()))
+        });
+        let mut options = Options::unguarded();
+        options.set_bootstrap(&cluster.bootstrap()[..1]).unwrap();
+        let client = Client::connect(options).await.unwrap();
+
+        let (_, gaps) = requests::groups(&client).await.unwrap();
+
+        assert_eq!(gaps.is_empty(), leaves, "{gaps:?}");
+    }
+}

@@ -177,3 +177,22 @@ proptest! {
         prop_assert!(spent <= 62 * budget.bytes + 62 * bytes, "{spent} bytes");
     }
 }
+
+#[test]
+fn poll_is_repeated_once_whether_it_has_ended_or_still_runs() {
+    for has_ended in [true, false] {
+        let mut polls = PollSchedule::new(Budget::default(), at(0));
+        polls.want(&[PollTask::GroupList]);
+        polls.due(at(0));
+        if has_ended {
+            polls.ended(PollTask::GroupList, true, 1, 0, at(10));
+        }
+
+        polls.repeat_soon(PollTask::GroupList, at(50));
+        if !has_ended {
+            polls.ended(PollTask::GroupList, true, 1, 0, at(90));
+        }
+
+        assert_eq!(run(&mut polls, 100, 5_000, |_| (1, 100))[&PollTask::GroupList], 1);
+    }
+}
