@@ -1,12 +1,13 @@
 //! Exports lists as CSV and JSON with all columns and raw values, in the order and with the filter of the list. Sizes
 //! are in bytes and durations in seconds. Unknown and outdated values are empty or null.
 
-use std::fmt::Write as _;
-
 use kr_text::spreadsheet::as_text;
+use serde::Serialize;
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Map, Value};
 
 use crate::model::Model;
-use crate::tables::Field;
+use crate::tables::{Field, RowId};
 
 /// Returns the list of the page as CSV (RFC 4180).
 pub fn csv(model: &Model) -> String {
@@ -53,52 +54,49 @@ pub(super) fn line(text: &mut String, fields: impl Iterator<Item = String>) {
     text.push_str("\r\n");
 }
 
+/// JSON document of a list.
+#[derive(Serialize)]
+struct ListDocument<'a> {
+    kind: &'static str,
+    list: String,
+    cluster: &'a str,
+    time: String,
+    /// Serialized rows, so that each stays on one line.
+    rows: Vec<Box<RawValue>>,
+}
+
 /// Returns the list of the page as JSON: name and time of the list, then an object for each row.
 pub fn json(model: &Model) -> String {
-    let table = model.screen().table();
-    let cluster = model.cluster_state();
-    let mut text = String::from("{\n  \"kind\": \"kr.tui.list/v1\",\n");
-    let name = model.screen().name().to_lowercase();
-    let at = jiff::Timestamp::from_millisecond(cluster.now.0).unwrap_or_default();
-    let _ =
-        writeln!(text, "  \"list\": {},\n  \"cluster\": {},", quoted(&name), quoted(&model.settings.cluster));
-    let _ = write!(text, "  \"time\": {},\n  \"rows\": [", quoted(&at.to_string()));
-    for (index, row) in model.list().all_rows.iter().enumerate() {
-        text.push_str(if index == 0 { "\n    {" } else { ",\n    {" });
-        for (index, column) in table.columns.iter().enumerate() {
-            let gap = if index == 0 { "" } else { ", " };
-            let _ =
-                write!(text, "{gap}{}: {}", quoted(column.id), value(&column.certain_value(cluster, *row)));
-        }
-        text.push('}');
-    }
-    text.push_str("\n  ]\n}\n");
-    text
+    let time = jiff::Timestamp::from_millisecond(model.cluster_state().now.0).unwrap_or_default();
+    let document = ListDocument {
+        kind: "kr.tui.list/v1",
+        list: model.screen().name().to_lowercase(),
+        cluster: &model.settings.cluster,
+        time: time.to_string(),
+        rows: model.list().all_rows.iter().map(|row| json_row(model, *row)).collect(),
+    };
+    serde_json::to_string_pretty(&document).expect("all keys are strings") + "\n"
 }
 
-fn value(field: &Field<'_>) -> String {
+fn json_row(model: &Model, row: RowId) -> Box<RawValue> {
+    let mut object = Map::new();
+    for column in model.screen().table().columns {
+        object.insert(column.id.to_owned(), json_value(&column.certain_value(model.cluster_state(), row)));
+    }
+    to_raw_value(&object).expect("all keys are strings")
+}
+
+fn json_value(field: &Field<'_>) -> Value {
+    let with_three_decimals = |number: f64| (number * 1_000.0).round() / 1_000.0;
     match field {
-        Field::Nodes(nodes) => {
-            format!("[{}]", nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
-        }
-        Field::Text(_) | Field::Ranked(..) => quoted(&raw(field)),
-        Field::Missing(_) => "null".to_owned(),
-        Field::Number(_) | Field::Rate(_) | Field::Bytes(_) | Field::Span(_) => raw(field),
+        Field::Text(_) | Field::Ranked(..) => raw(field).into(),
+        Field::Number(number) => (*number).into(),
+        Field::Rate(rate) => with_three_decimals(*rate).into(),
+        Field::Bytes(bytes) => (*bytes).into(),
+        Field::Span(span) => with_three_decimals(span.as_secs_f64()).into(),
+        Field::Nodes(nodes) => nodes.iter().map(|node| node.0).collect(),
+        Field::Missing(_) => Value::Null,
     }
-}
-
-fn quoted(text: &str) -> String {
-    let mut quoted = String::with_capacity(text.len() + 2);
-    quoted.push('"');
-    for character in text.chars() {
-        match character {
-            '"' | '\\' => quoted.extend(['\\', character]),
-            _ if character.is_control() => _ = write!(quoted, "\\u{:04x}", u32::from(character)),
-            _ => quoted.push(character),
-        }
-    }
-    quoted.push('"');
-    quoted
 }
 
 #[cfg(test)]
@@ -106,11 +104,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_is_quoted_for_csv_and_json() {
+    fn text_is_quoted_for_csv() {
         let mut text = String::new();
         line(&mut text, ["a", "b,c", "say \"x\""].into_iter().map(str::to_owned));
         assert_eq!(text, "a,\"b,c\",\"say \"\"x\"\"\"\r\n");
-        assert_eq!(quoted("a\"b\\c\n"), "\"a\\\"b\\\\c\\u000a\"");
     }
 
     #[test]

@@ -119,7 +119,7 @@ fn pages_can_be_exported_in_every_format() {
         match form {
             ExportFormat::Text => assert_eq!(text.lines().count(), 30),
             ExportFormat::Csv => assert_eq!(text.lines().count(), 17),
-            ExportFormat::Json => assert!(text.contains(r#""isr": [3, 1], "replicas": [3, 1, 2]"#), "{text}"),
+            ExportFormat::Json => assert!(text.contains(r#""isr":[3,1],"replicas":[3,1,2]"#), "{text}"),
             ExportFormat::Svg | ExportFormat::Html => assert!(text.contains("below min ISR !"), "{text}"),
         }
     }
