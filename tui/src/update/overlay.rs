@@ -279,7 +279,11 @@ fn not_found(model: &mut Model, input: &str, why: String) -> Vec<Cmd> {
 /// Returns the commands whose name or title contains the typed letters in order, best match first. Those that are not
 /// available are listed if they contain the input, so that users can find them and no similar command runs instead.
 pub fn matching_commands(model: &Model, input: &str) -> Vec<&'static Command> {
-    let wanted = input.trim().to_lowercase();
+    let wanted = match input.trim() {
+        // These quit in vi and k9s.
+        "q" | "q!" => "quit".to_owned(),
+        other => other.to_lowercase(),
+    };
     let ranked = |command: &'static Command| {
         let distance = distance(command, &wanted)?;
         let is_possible = (command.is_possible)(model);

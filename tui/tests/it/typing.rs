@@ -121,3 +121,12 @@ fn every_task_can_be_found_in_the_palette_of_the_first_page() {
     }
     robot("3 :").write("config").press("enter").expect("edit-config needs a topic");
 }
+
+#[test]
+fn colon_q_quits() {
+    for (input, quits) in [("q", true), ("q!", true), ("quit", true), ("quo", false)] {
+        let mut robot = Robot::new(80, 24, Palette::Mono);
+        robot.press(":").write(input).press("enter");
+        assert_eq!(robot.wanted.contains(&Cmd::Quit), quits, "{input}");
+    }
+}
