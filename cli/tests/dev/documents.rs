@@ -219,7 +219,7 @@ fn watch_failover(session: &mut Session) {
         ("LEADS", "L"),
         ("0 lost", "K"),
         ("After: kill", "5"),
-        ("without 1", "1"),
+        ("out)", "1"),
         ("broker 1 is down", "8H"),
         ("done: dev heal", "q"),
     ];

@@ -533,6 +533,12 @@ impl Model {
         let cluster = self.shared_cluster_state();
         let is_folding = scope.is_none() && !self.shows_internal && screen.table().topic.is_some();
         self.list_mut().folded_topics = if is_folding { topics::internal(&cluster) } else { Vec::new() };
-        self.list_mut().rebuild(&cluster, screen.table(), screen.rows(&cluster, scope.as_ref()));
+
+        let mut rows = screen.rows(&cluster, scope.as_ref());
+        let has_default_order = self.list().sort == screen.table().sort;
+        if matches!(screen, Screen::Pulse | Screen::Partitions) && has_default_order {
+            partitions::put_moved_first(&cluster, &mut rows);
+        }
+        self.list_mut().rebuild(&cluster, screen.table(), rows);
     }
 }

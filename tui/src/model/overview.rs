@@ -52,13 +52,17 @@ pub struct WriteRate {
     pub is_complete: bool,
 }
 
-/// Returns the rate of writes to the user's topics, or `None` if no topic could be measured.
+/// Returns the rate of writes to the user's topics, or `None` if it is unknown. A lower bound near zero counts as
+/// unknown.
 pub fn write_rate(cluster: &ClusterState, unit: WriteUnit) -> Option<WriteRate> {
     let topics = measured_topics(cluster);
     let rate = |topic: &Arc<str>| cluster.unrecorded.throughput(topic, cluster.now)?.rate(unit).ok();
     let rates: Vec<f64> = topics.iter().filter_map(rate).collect();
     let is_complete = rates.len() == topics.len() && cluster.diagnosis.hidden.topics.is_none();
-    (!rates.is_empty()).then(|| WriteRate { per_second: rates.iter().sum(), is_complete })
+
+    let per_second: f64 = rates.iter().sum();
+    let is_known = if is_complete { !rates.is_empty() } else { per_second >= 1.0 };
+    is_known.then_some(WriteRate { per_second, is_complete })
 }
 
 /// Returns the reason why there may be unhealthy partitions although none is known.

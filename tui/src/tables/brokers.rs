@@ -99,7 +99,12 @@ const COLUMNS: &[Column] = &[
         }
     })
     .ranked(3)
-    .about("CTRL is the active controller; a voter belongs to the quorum"),
+    .labelled(|cluster_state, row| {
+        let is_active = cluster_state.controller()? == broker_of(cluster_state, row)?.id;
+        is_active.then(|| "active".to_owned())
+    })
+    .with_synonyms(&[("active", "ctrl")])
+    .about("active marks the active controller; a voter belongs to the quorum"),
     Column::text("address", "ADDRESS", 21, |cluster_state, row| {
         Field::maybe_text(broker_of(cluster_state, row).map(|broker| &*broker.address), "-")
     })

@@ -56,6 +56,7 @@ const COLUMNS: &[Column] = &[
     })
     .toned(row_tone)
     .named()
+    .secondary()
     .about("topic, partition, broker or group that changed"),
     Column::text("what", "WHAT", 27, |cluster_state, row| {
         match (event_of(cluster_state, row), folded(row)) {
@@ -247,7 +248,8 @@ fn isr_line(isr: &IsrChange, verb: &str, moved: &[NodeId]) -> String {
     format!("{} {verb} the ISR, now {}", brokers(moved), ids(&isr.to))
 }
 
-fn brokers(nodes: &[NodeId]) -> String {
+/// Formats nodes as `broker 1` or `brokers 1,2`.
+pub(super) fn brokers(nodes: &[NodeId]) -> String {
     format!("broker{} {}", if nodes.len() == 1 { "" } else { "s" }, ids(nodes))
 }
 

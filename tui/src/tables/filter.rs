@@ -224,7 +224,11 @@ enum PreparedCondition<'a> {
 
 enum PreparedOperand<'a> {
     Number(f64),
-    Text(&'a str),
+    /// Text as typed, and the value for which it is a synonym, or else the same text.
+    Text {
+        typed: &'a str,
+        value: &'a str,
+    },
     Column(&'static Column),
 }
 
@@ -253,7 +257,8 @@ impl<'a> PreparedTerm<'a> {
                     Operand::Number(number) => PreparedOperand::Number(*number),
                     Operand::Text(text) => {
                         let synonym = field.synonyms.iter().find(|(synonym, _)| synonym == text);
-                        PreparedOperand::Text(synonym.map_or(text.as_str(), |(_, value)| *value))
+                        let value = synonym.map_or(text.as_str(), |(_, value)| *value);
+                        PreparedOperand::Text { typed: text, value }
                     }
                     Operand::Field(other) => PreparedOperand::Column(column(other)),
                 };
@@ -276,7 +281,7 @@ impl<'a> PreparedTerm<'a> {
             let right = match value {
                 PreparedOperand::Number(number) => Some(NumericOperand::Same(*number)),
                 PreparedOperand::Column(other) => other.numbers.map(NumericOperand::Each),
-                PreparedOperand::Text(_) => None,
+                PreparedOperand::Text { .. } => None,
             };
             if let Some(right) = right {
                 return select_by_numbers(cluster, rows, numbers, *op, right, self.is_negated);
@@ -308,7 +313,11 @@ impl<'a> PreparedTerm<'a> {
                 let left = (column.value)(cluster, row);
                 match value {
                     PreparedOperand::Number(number) => compare_number(&left, *op, *number),
-                    PreparedOperand::Text(text) => compare_text(&left, *op, text),
+                    PreparedOperand::Text { typed, value } => {
+                        let label = column.searched_label(cluster, row);
+                        let by_label = label.and_then(|label| compare_label(&label, *op, typed));
+                        by_label.unwrap_or_else(|| compare_text(&left, *op, value))
+                    }
                     PreparedOperand::Column(other) => compare(&left, *op, &(other.value)(cluster, row)),
                 }
             }
@@ -401,10 +410,7 @@ impl TextMatcher {
         }
 
         let column = self.column;
-        // Without a fixed set of words, the synonyms cannot list every label.
-        let has_other_labels = !column.synonyms.is_empty() && column.words.is_none();
-        let label = if has_other_labels { (column.label)(cluster, row) } else { None };
-        let found = label.is_some_and(|label| contains(&label, word))
+        let found = column.searched_label(cluster, row).is_some_and(|label| contains(&label, word))
             || (column.value)(cluster, row).text().is_some_and(|text| contains_word(column, text, word));
         self.last = order.map(|order| (order, found));
         found
@@ -452,6 +458,16 @@ fn compare_text(left: &Field<'_>, op: Comparison, right: &str) -> bool {
             right.split('|').any(|part| Some(left.number().unwrap_or(f64::NAN)) == part.parse().ok())
         }
         _ => false,
+    }
+}
+
+/// Returns the result of a comparison that names the label on the screen, or `None` if the value decides.
+fn compare_label(label: &str, op: Comparison, typed: &str) -> Option<bool> {
+    let word = label.trim_end_matches(" !");
+    match op {
+        Comparison::Equal | Comparison::Contains if compare_words(word, op, typed) => Some(true),
+        Comparison::Unequal if word.eq_ignore_ascii_case(typed) => Some(false),
+        _ => None,
     }
 }
 

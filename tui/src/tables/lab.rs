@@ -49,6 +49,11 @@ const COLUMNS: &[Column] = &[
         Some("leader") => Tone::Leader,
         _ => Tone::Plain,
     })
+    .labelled(|cluster_state, row| {
+        let role = node_of(cluster_state, row)?.quorum.as_deref()?;
+        (role == "leader").then(|| "active".to_owned())
+    })
+    .with_synonyms(&[("active", "leader")])
     .about("role in the metadata quorum; ? when it does not answer"),
     Column::text("cut-off", "CUT-OFF", 7, |cluster_state, row| match node_of(cluster_state, row) {
         Some(node) if !node.cut_off.is_empty() => Field::Nodes(&node.cut_off),

@@ -187,9 +187,9 @@ pub struct Column {
     pub about: &'static str,
     /// Returns the value in a row.
     pub value: for<'a> fn(&'a ClusterState, RowId) -> Field<'a>,
-    /// Returns the text for the screen, if that differs from the value. Exports and filters use the value.
+    /// Returns the text for the screen, if that differs from the value. Exports use the value.
     pub label: fn(&ClusterState, RowId) -> Option<String>,
-    /// Returns the earlier value if it has just changed.
+    /// Returns the earlier value while its change is marked.
     pub before: fn(&ClusterState, RowId) -> Option<String>,
     /// Meaning of the value.
     pub tone: fn(&ClusterState, RowId) -> Tone,
@@ -205,6 +205,8 @@ pub struct Column {
     pub synonyms: &'static [(&'static str, &'static str)],
     /// True for names. They are shortened in the middle, because they often differ at both ends.
     pub has_names: bool,
+    /// True if long values leave the room to the other columns.
+    pub is_secondary: bool,
     /// Returns the rows that have a value, in ascending order. Used if only few rows have one.
     pub filled: Option<fn(&ClusterState) -> Vec<RowId>>,
     /// Computes [`Field::number`] for many rows at once; requires a settled snapshot.
@@ -220,6 +222,13 @@ impl Column {
     /// Returns true if the name is the id or the heading of the column.
     pub fn is_called(&self, name: &str) -> bool {
         self.id == name || self.title.eq_ignore_ascii_case(name)
+    }
+
+    /// Returns the label of a row if filters must search it. Without a fixed set of words, the synonyms cannot list every
+    /// label.
+    fn searched_label(&self, cluster_state: &ClusterState, row: RowId) -> Option<String> {
+        let has_other_labels = !self.synonyms.is_empty() && self.words.is_none();
+        if has_other_labels { (self.label)(cluster_state, row) } else { None }
     }
 
     /// Creates a column of text.
@@ -248,6 +257,7 @@ impl Column {
             words: None,
             synonyms: &[],
             has_names: false,
+            is_secondary: false,
             filled: None,
             numbers: None,
             search: None,
@@ -312,6 +322,11 @@ impl Column {
     /// Marks the column as one of names.
     pub const fn named(self) -> Self {
         Self { has_names: true, ..self }
+    }
+
+    /// Lets long values leave the room to the other columns.
+    pub const fn secondary(self) -> Self {
+        Self { is_secondary: true, ..self }
     }
 
     /// Sets a function that returns the rows with a value.

@@ -10,7 +10,7 @@ use kr_monitor::state::topic_summary::TopicEntry;
 use kr_wire::ids::PartitionId;
 
 use super::measure::Measure;
-use super::{Column, Entity, Field, RowId, Table, recent};
+use super::{Column, Entity, Field, RowId, Table, events, recent};
 use crate::theme::Tone;
 
 /// Table of partitions.
@@ -47,7 +47,7 @@ const COLUMNS: &[Column] = &[
             if facts(cluster_state, row).is_some_and(|p| p.leader.is_none()) { Tone::Bad } else { Tone::Leader }
         },
     )
-    .changing(|cluster_state, row| recent::leader(cluster_state, &topic_partition(cluster_state, row)?))
+    .changing(former_leader)
     .about("current leader; after an election, the former one comes first"),
     Column::number("preferred", "PREF", 4, |cluster_state, row| {
         Field::maybe(facts(cluster_state, row).and_then(|p| p.replicas.first()).map(|id| id.0.into()), "-")
@@ -65,8 +65,7 @@ const COLUMNS: &[Column] = &[
         facts(cluster_state, row).map_or(Field::Missing("-"), |p| Field::Nodes(p.isr))
     })
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.isr))
-    .labelled(isr_without)
-    .changing(|cluster_state, row| recent::isr(cluster_state, &topic_partition(cluster_state, row)?))
+    .labelled(|cluster_state, row| describe_isr(cluster_state, &topic_partition(cluster_state, row)?))
     .toned(state_tone)
     .with_words(&[])
     .about("in-sync replicas; filter with isr<3 by number, isr~3 by broker"),
@@ -132,12 +131,44 @@ const COLUMNS: &[Column] = &[
     .about("ok, not preferred (not on its preferred leader), reassigning, under-replicated, below min ISR or offline"),
 ];
 
-/// Formats an ISR that lacks replicas as `1,3 without 2`.
-fn isr_without(cluster_state: &ClusterState, row: RowId) -> Option<String> {
-    let partition = facts(cluster_state, row)?;
+/// Returns the former leader of the row's partition while its move is marked.
+pub fn former_leader(cluster_state: &ClusterState, row: RowId) -> Option<String> {
+    recent::leader(cluster_state, &topic_partition(cluster_state, row)?)
+}
+
+/// Formats an ISR with the replicas that it lacks or has just gained: `1,3 (broker 2 out)`, `1,2,3 (broker 2 in)`.
+pub fn describe_isr(cluster_state: &ClusterState, topic_partition: &TopicPartition) -> Option<String> {
+    let partition = cluster_state.partition(topic_partition)?;
+    let isr = ids(partition.isr);
     let absent = missing(partition.replicas, partition.isr);
-    let is_named = !absent.is_empty() && !partition.isr.is_empty();
-    is_named.then(|| format!("{} without {}", ids(partition.isr), ids(&absent)))
+    if !absent.is_empty() && !partition.isr.is_empty() {
+        return Some(format!("{isr} ({} out)", events::brokers(&absent)));
+    }
+
+    Some(match recent::joined(cluster_state, topic_partition) {
+        Some(joined) => format!("{isr} ({} in)", events::brokers(&joined)),
+        None => isr,
+    })
+}
+
+/// Moves the partitions whose former leader is still out of sync to the front. Rows otherwise keep their order.
+pub fn put_moved_first(cluster_state: &ClusterState, rows: &mut Vec<RowId>) {
+    if cluster_state.counts.under_replicated == 0 {
+        return;
+    }
+
+    let mut moved = Vec::new();
+    for index in 0..cluster_state.topics.len() {
+        let Some(summary) = cluster_state.summary(index) else { continue };
+        moved.extend(summary.failed_over().iter().map(|number| pack(index, *number)));
+    }
+    for (broker, _) in cluster_state.loads.iter().filter(|(_, load)| load.lagging > 0) {
+        moved.extend(rows_of(cluster_state, recent::lost_by(cluster_state, *broker).iter()));
+    }
+    moved.sort_unstable();
+
+    let first: Vec<RowId> = rows.extract_if(.., |row| moved.binary_search(row).is_ok()).collect();
+    rows.splice(..0, first);
 }
 
 /// Appends the numbers of many rows; -1 stands for none. Consecutive rows often belong to the same topic.
@@ -225,7 +256,7 @@ fn row_of(cluster_state: &ClusterState, topic_partition: &TopicPartition) -> Opt
     Some(pack(index, topic_partition.partition))
 }
 
-/// Returns the rows of the partitions that exist, in ascending order like the input.
+/// Returns the rows of the partitions that exist, in the order of the input.
 fn rows_of<'a>(
     cluster_state: &ClusterState,
     partitions: impl Iterator<Item = &'a TopicPartition>,

@@ -46,7 +46,12 @@ const COLUMNS: &[Column] = &[
         Some((_, QuorumRole::Observer)) => Tone::Dim,
         _ => Tone::Plain,
     })
-    .about("LEADER is the active controller"),
+    .labelled(|cluster_state, row| {
+        let (_, role) = replica_of(cluster_state, row)?;
+        (role == QuorumRole::Leader).then(|| "active".to_owned())
+    })
+    .with_synonyms(&[("active", "leader")])
+    .about("active controller, voter or observer"),
     Column::number("id", "ID", 5, |cluster_state, row| {
         Field::maybe(replica_of(cluster_state, row).map(|(r, _)| r.id.0.into()), "-")
     })
@@ -59,7 +64,7 @@ const COLUMNS: &[Column] = &[
         )
     })
     .ranked(1)
-    .about("log end offset known to the leader"),
+    .about("log end offset known to the active controller"),
     Column::number("lag", "LAG", 8, |cluster_state, row| {
         let quorum = cluster_state.known_quorum();
         let lag = replica_of(cluster_state, row)
@@ -68,7 +73,7 @@ const COLUMNS: &[Column] = &[
         Field::maybe(lag, "?")
     })
     .toned(|cluster_state, row| state(cluster_state, row).1)
-    .about("records behind the leader's log end"),
+    .about("records behind the active controller"),
     Column::number("fetch", "FETCH-AGE", 10, |cluster_state, row| {
         age(cluster_state, row, |replica| replica.last_fetch)
     })
@@ -133,11 +138,12 @@ fn age(cluster_state: &ClusterState, row: RowId, of: fn(&QuorumReplica) -> Optio
 
 /// Returns the state in the words of the screen.
 fn label(cluster_state: &ClusterState, row: RowId) -> Option<String> {
-    let (replica, _) = replica_of(cluster_state, row)?;
+    let (replica, role) = replica_of(cluster_state, row)?;
     let label = match state(cluster_state, row).0 {
         SILENT if brokers::is_down(cluster_state, replica.id) => "down !",
         SILENT if cluster_state.is_quorum_lost() => "no answer !",
         SILENT => "no fetch !",
+        _ if role == QuorumRole::Leader && !cluster_state.is_quorum_lost() => "up",
         word => word,
     };
     Some(label.to_lowercase())

@@ -1,65 +1,142 @@
-//! Values that leaders, epochs, ISRs and the controller had until a moment ago. They come from the events, so replays
-//! show them as well.
+//! Earlier leaders, epochs and active controllers, for marks such as `1→2`. Every change is marked for a moment, and a
+//! failover until the failed node is in sync again. The values come from the events, so replays show them as well.
 
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::event::{Change, EventTime};
-use kr_monitor::format::words::{ids, text_or};
+use kr_monitor::explain;
+use kr_monitor::format::words::{missing, text_or};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::{ClusterState, LeaderTerm};
+use kr_wire::ids::{LeaderEpoch, NodeId};
 
-/// Time for which a change is marked.
-pub const MARKED_FOR: Duration = Duration::from_secs(15);
+/// Time for which every change is marked.
+const MARKED_FOR: Duration = Duration::from_secs(15);
 
-/// Returns the leader that a partition had before a recent election.
+/// Election that changed the leader of a partition.
+struct Election {
+    when: EventTime,
+    from: Option<NodeId>,
+    to: Option<NodeId>,
+    from_epoch: Option<LeaderEpoch>,
+}
+
+/// Returns the former leader of a partition whose leader is marked.
 pub fn leader(cluster: &ClusterState, partition: &TopicPartition) -> Option<String> {
-    let current = cluster.partition(partition)?.leader;
+    if let Some(election) = marked_election(cluster, partition) {
+        return Some(text_or(election.from, "none"));
+    }
+
+    // Without the metadata log, a failover before the first poll has no event.
+    cluster.topic_summary(&partition.topic)?.failed_over().binary_search(&partition.partition).ok()?;
+    cluster.partition(partition)?.replicas.first().map(ToString::to_string)
+}
+
+/// Returns the leader epoch before a marked election, or before a recent one that kept the leader.
+pub fn epoch(cluster: &ClusterState, partition: &TopicPartition) -> Option<String> {
+    let current = cluster.partition(partition)?.epoch;
+    let before = match marked_election(cluster, partition) {
+        Some(election) => election.from_epoch?,
+        None => newest(cluster, partition, |change| match change {
+            Change::Leader { from_epoch, to_epoch, .. } if *to_epoch == current => *from_epoch,
+            _ => None,
+        })?,
+    };
+    (Some(before) != current).then(|| before.to_string())
+}
+
+/// Returns the replicas that have just joined the ISR of a partition.
+pub fn joined(cluster: &ClusterState, partition: &TopicPartition) -> Option<Vec<NodeId>> {
+    let current = cluster.partition(partition)?.isr;
     newest(cluster, partition, |change| match change {
-        Change::Leader { from, to, .. } if from != to && *to == current => Some(text_or(*from, "none")),
+        Change::IsrExpand(isr) if isr.to == current => Some(missing(&isr.to, &isr.from)),
         _ => None,
     })
 }
 
-/// Returns the leader epoch that a partition had before a recent election.
-pub fn epoch(cluster: &ClusterState, partition: &TopicPartition) -> Option<String> {
-    let current = cluster.partition(partition)?.epoch;
-    newest(cluster, partition, |change| match change {
-        Change::Leader { from_epoch, to_epoch, .. } if from_epoch != to_epoch && *to_epoch == current => {
-            from_epoch.map(|epoch| epoch.to_string())
+/// Returns the partitions that a broker has lost in a failover from which it has not recovered, according to the events.
+pub fn lost_by(cluster: &ClusterState, broker: NodeId) -> Vec<TopicPartition> {
+    let scope = Scope::Broker(broker);
+    let mut lost = Vec::new();
+    for event in cluster.events_about(&scope) {
+        if let Change::Leader { topic_partition, from, .. } = &event.change
+            && *from == Some(broker)
+            && let Some(election) = last_election(cluster, topic_partition)
+            && cause_lasts(cluster, topic_partition, &election)
+        {
+            lost.push(topic_partition.clone());
+        }
+    }
+    lost
+}
+
+fn marked_election(cluster: &ClusterState, partition: &TopicPartition) -> Option<Election> {
+    let election = last_election(cluster, partition)?;
+    if election.to != cluster.partition(partition)?.leader {
+        return None;
+    }
+
+    // Events can be missing, or belong to a deleted topic of the same name.
+    let lasts = cluster.health(partition)?.is_problem() && cause_lasts(cluster, partition, &election);
+    (lasts || is_recent(cluster, election.when)).then_some(election)
+}
+
+fn last_election(cluster: &ClusterState, partition: &TopicPartition) -> Option<Election> {
+    let scope = Scope::Partition(partition.clone());
+    cluster.events_about(&scope).find_map(|event| match event.change {
+        Change::Leader { from, to, from_epoch, .. } if from != to => {
+            Some(Election { when: event.when, from, to, from_epoch })
         }
         _ => None,
     })
 }
 
-/// Returns the ISR that a partition had before it recently shrank or grew.
-pub fn isr(cluster: &ClusterState, partition: &TopicPartition) -> Option<String> {
-    let current = cluster.partition(partition)?.isr;
-    newest(cluster, partition, |change| match change {
-        Change::IsrShrink(isr) | Change::IsrExpand(isr) if isr.to == current => Some(ids(&isr.from)),
-        _ => None,
-    })
+/// Returns true if the election found no leader, or if the former leader has been out of sync ever since.
+fn cause_lasts(cluster: &ClusterState, partition: &TopicPartition, election: &Election) -> bool {
+    let Some(former) = election.from else { return false };
+    if election.to.is_none() {
+        return true;
+    }
+
+    let scope = Scope::Partition(partition.clone());
+    for event in cluster.events_about(&scope) {
+        let (Change::IsrShrink(isr) | Change::IsrExpand(isr)) = &event.change else { continue };
+        if isr.to.contains(&former) {
+            return false;
+        }
+        if isr.from.contains(&former) {
+            return event.when.latest() <= election.when.latest();
+        }
+    }
+    false
 }
 
-/// Returns the term of the last controller before a recent election.
+/// Returns the term of the former active controller, if it was just replaced or has been absent ever since.
 pub fn term(cluster: &ClusterState) -> Option<&LeaderTerm> {
     let current = cluster.terms.front()?;
-    if !is_recent(cluster, current.since) {
-        return None;
+    let former = cluster.terms.iter().skip(1).find(|term| term.leader.is_some())?;
+    if is_recent(cluster, current.since) {
+        return Some(former);
     }
-    cluster.terms.iter().skip(1).find(|term| term.leader.is_some())
+
+    let voter = cluster.known_quorum()?.voters.iter().find(|voter| Some(voter.id) == former.leader)?;
+    let is_absent = explain::margin(cluster)?.lost.contains(&voter.id);
+    // A controller that shuts down may fetch from its successor for a moment.
+    let has_returned = voter.last_fetch.is_some_and(|time| time.since(current.since.latest()) >= MARKED_FOR);
+    (is_absent && !has_returned).then_some(former)
 }
 
 /// Returns the first result for the recent changes of a partition, newest first.
-fn newest(
+fn newest<T>(
     cluster: &ClusterState,
     partition: &TopicPartition,
-    before: impl Fn(&Change) -> Option<String>,
-) -> Option<String> {
+    find: impl Fn(&Change) -> Option<T>,
+) -> Option<T> {
     let scope = Scope::Partition(partition.clone());
     let mut events = cluster.events_about(&scope).take_while(|event| is_recent(cluster, event.when));
-    events.find_map(|event| before(&event.change))
+    events.find_map(|event| find(&event.change))
 }
 
 fn is_recent(cluster: &ClusterState, when: EventTime) -> bool {

@@ -94,7 +94,8 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
     };
     let epoch = partition.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
     let min = cluster.min_isr(topic_partition).map_or("?".to_owned(), |min| min.to_string());
-    let isr = changed(theme, recent::isr(cluster, topic_partition), ids(partition.isr));
+    let isr = partitions::describe_isr(cluster, topic_partition).unwrap_or_default();
+    let isr = isr.replace(' ', &TIE.to_string());
 
     let mut line = theme.span(health.label(), partitions::tone(health))
         + theme.dim(format!("  leader{TIE}"))
@@ -364,8 +365,8 @@ fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     add(&mut lines, super::quorum::margin(model), width, 0);
 
-    lines.push(section(theme, "Active controllers", width));
-    let headings = vec![Heading::right("EPOCH"), Heading::right("LEADER"), Heading::left("SINCE")];
+    lines.push(section(theme, "Controller epochs", width));
+    let headings = vec![Heading::right("EPOCH"), Heading::right("ACTIVE"), Heading::left("SINCE")];
     let rows = cluster.terms.iter().map(|term| {
         vec![
             theme.plain(text_or(term.epoch, "?")),

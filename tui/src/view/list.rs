@@ -64,6 +64,7 @@ pub fn heading(column: &Column, arrow: Option<&str>) -> Heading {
     let heading =
         if column.is_right { Heading::right(title) } else { Heading::left(title) }.rank(column.rank);
     let heading = if column.has_names { heading.names() } else { heading };
+    let heading = if column.is_secondary { heading.secondary() } else { heading };
     let heading = if column.words.is_some() { heading.states() } else { heading };
     if column.grows { heading.growing() } else { heading }
 }

@@ -338,7 +338,7 @@ fn draw_brokers(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     table.draw(frame, inner);
 }
 
-/// Formats the writes of producers as `  1,200 records/s, 600 KB/s`, as far as there is room.
+/// Formats the writes of producers as `  1,200 records/s, 600 KiB/s`, as far as there is room.
 fn traffic(cluster: &ClusterState, room: usize) -> String {
     let bound = |rate: WriteRate| if rate.is_complete { "" } else { ">" };
     let Some(records) = overview::write_rate(cluster, WriteUnit::Records) else { return String::new() };

@@ -76,11 +76,11 @@ fn leader(model: &Model, quorum: &Quorum, width: u16) -> Line<'static> {
         false => theme.span(leader, Tone::Leader) + theme.plain(format!(", epoch {epoch}")),
     };
     let fits = |label: &&str| label.len() + rest.width() <= usize::from(width);
-    let label = ["Active controller ", "Controller "].into_iter().find(fits).unwrap_or("Leader ");
+    let label = ["Active controller ", "Controller "].into_iter().find(fits).unwrap_or("Active ");
     std::iter::once(theme.plain(label)).chain(rest.spans).collect()
 }
 
-/// Formats the active controller and its epoch, with their earlier values after a recent election.
+/// Formats the active controller and its epoch, with their earlier values while an election is marked.
 fn leader_and_epoch(model: &Model, quorum: &Quorum) -> (String, String) {
     let before = recent::term(model.cluster_state());
     let leader = before.filter(|term| term.leader != quorum.leader).map(|term| text_or(term.leader, "none"));
@@ -101,7 +101,11 @@ pub fn short_forms(model: &Model) -> Vec<String> {
 
     let Some(quorum) = cluster.known_quorum() else { return Vec::new() };
     let (leader, epoch) = leader_and_epoch(model, quorum);
-    vec![format!("controller {leader}, epoch {epoch}"), format!("controller epoch {epoch}")]
+    vec![
+        format!("active controller {leader}, epoch {epoch}"),
+        format!("controller epoch {epoch}"),
+        format!("controller epoch {}", text_or(quorum.epoch, "?")),
+    ]
 }
 
 /// Draws the recent controller epochs with their leaders and durations, newest first.
@@ -127,7 +131,7 @@ pub fn draw_terms(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 
     let headings = vec![
         Heading::right("EPOCH"),
-        Heading::right("LEADER"),
+        Heading::right("ACTIVE"),
         Heading::left("SINCE"),
         Heading::left("DURATION"),
     ];

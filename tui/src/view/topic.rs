@@ -13,7 +13,7 @@ use std::time::Duration;
 use kr_client::admin::{ConfigSource, TotalLag};
 use kr_monitor::event::scope::Scope;
 use kr_monitor::format;
-use kr_monitor::format::words::{count_more, ids, text_or};
+use kr_monitor::format::words::{count_more, text_or};
 use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::snapshot::unrecorded::EffectiveConfig;
 use kr_monitor::snapshot::{GroupOffset, UnknownReason};
@@ -26,12 +26,13 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 
 use super::detail::add_newest_events;
+use super::list;
 use super::text::{TIE, age, age_after, outdated, section, shorten_middle, wrap};
 use super::unrecorded::absent;
 use super::widgets::{DataTable, Heading, Pane, paragraph, sparkline, trend_chart};
 use crate::layout::PANE_MARGIN;
 use crate::model::{Model, Page};
-use crate::tables::{groups, partitions};
+use crate::tables::{RowId, groups, partitions};
 use crate::theme::{Theme, Tone};
 use crate::update::page_needs::READERS_MAX;
 
@@ -360,22 +361,19 @@ fn partition_table(model: &Model, topic: &TopicEntry, width: u16) -> Vec<Line<'s
         Heading::right("PART"),
         Heading::right("LEADER"),
         Heading::right("EPOCH").rank(1),
-        Heading::left("ISR"),
+        Heading::left("ISR").states(),
         Heading::left("REPLICAS").rank(2),
         Heading::left("STATE"),
     ];
-    let summary = model.cluster_state().topic_summary(&topic.columns.name);
-    let rows = topic.columns.partitions().take(PARTITIONS_MAX).map(|(number, partition)| {
-        let health = summary.as_ref().map_or(Health::Well, |summary| summary.health(number));
-        vec![
-            theme.plain(number.to_string()),
-            theme.span(text_or(partition.leader, "none"), Tone::Leader),
-            theme.plain(text_or(partition.epoch, "?")),
-            theme.span(ids(partition.isr), partitions::tone(health)),
-            theme.plain(ids(partition.replicas)),
-            theme.span(health.label(), partitions::tone(health)),
-        ]
-    });
+    let columns = ["part", "leader", "epoch", "isr", "replicas", "state"]
+        .map(|id| partitions::PARTITIONS.column(id).expect("it is a column"));
+
+    let cluster = model.cluster_state();
+    let mut rows = partitions::rows_in(cluster, &topic.columns.name);
+    rows.sort_by_cached_key(|row| partitions::former_leader(cluster, *row).is_none());
+    let cells = |row: &RowId| Vec::from(columns.map(|column| list::cell(model, column, *row)));
+    let rows = rows.iter().take(PARTITIONS_MAX).map(cells);
+
     let mut lines = DataTable::new(theme, headings, rows.collect()).into_lines(width);
     if topic.columns.len() > PARTITIONS_MAX {
         let more = count_more(topic.columns.len() - PARTITIONS_MAX);

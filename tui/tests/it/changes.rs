@@ -37,10 +37,10 @@ fn after_election() -> Robot {
 }
 
 #[test]
-fn changed_values_are_marked_for_fifteen_seconds() {
+fn changes_without_a_lasting_cause_are_marked_for_fifteen_seconds() {
     let mut robot = after_election();
     robot.press("5 /").write("audit").press("enter");
-    robot.expect("audit 0 1->3 8->9 1,3").expect("audit 1 1 9 1->1,3");
+    robot.expect("audit 0 1->3 8->9 1,3").expect("audit 1 1 9 1,3 (broker 3 in)");
     robot.model.theme.glyphs = Glyphs::Unicode;
     robot.send(Msg::Tick(Time(NOW.0 + 14_000)));
     robot.expect("audit 0 1→3 8→9 1,3");
@@ -60,7 +60,7 @@ fn earlier_moment_has_the_marks_of_its_time() {
 
 #[test]
 fn missing_replica_is_named_at_80_columns() {
-    after_election().press("5").expect("1,3 without 2").expect("under-replicated !");
+    after_election().press("5").expect("1,3 (broker 2 out)").expect("under-replicated !");
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn exports_and_filters_keep_the_released_words() {
     let mut robot = after_election();
     let csv = export::page(&robot.press("5").model, ExportFormat::Csv).unwrap();
     assert!(["URP !\r", "<MIN !!\r", "OFFLINE !!!\r"].iter().all(|word| csv.contains(word)), "{csv}");
-    assert!(!csv.contains("->") && !csv.contains("without"), "{csv}");
+    assert!(!csv.contains("->") && !csv.contains("broker"), "{csv}");
     assert!(!robot.text().contains("!!"));
 
     for word in ["urp", "under-replicated", "state=under-replicated"] {

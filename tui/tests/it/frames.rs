@@ -26,10 +26,10 @@ const SCREENS: [(&str, &str); 11] = [
     ("partitions", "5"),
     ("groups", "6"),
     ("events", "7"),
-    ("partition", "1 down down down enter"),
+    ("partition", "1 down down enter"),
     ("broker", "3 down enter"),
     ("lab", "8"),
-    ("deeds", "1 down down down enter !"),
+    ("deeds", "1 down down enter !"),
 ];
 
 /// Pages that need the data of [`incident`], with the keys that open them.

@@ -223,6 +223,16 @@ fn stuck_group_is_a_note_on_every_page_until_it_is_late() {
     watch.robot.expect("late !").expect("longer than the limit !").expect("note: 1 partition");
     watch.robot.press("1").expect("group billing is late").expect("late !");
     watch.robot.press("6 / l a t e enter").expect("late !");
+    for (filter, rows) in [
+        ("status=late", 1),
+        ("status~late|lost", 1),
+        ("status~stuck", 1),
+        ("status!=late", 0),
+        ("status=lost", 0),
+    ] {
+        kr_tui::update::set_filter(&mut watch.robot.model, &format!("billing {filter}")).unwrap();
+        assert_eq!(watch.robot.model.list().rows.len(), rows, "{filter}");
+    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod changes;
 mod connection;
+mod failover;
 mod fixture;
 mod frames;
 mod gates;

@@ -57,7 +57,7 @@ fn internal_topics_share_one_line_with_their_health() {
     robot.expect("only in internal topics").expect(line);
     robot.press("5").expect("Partitions: 4").expect("orders 2").expect(line);
     assert!(!robot.text().contains("__consumer_offsets"));
-    robot.press("i").expect("Partitions: 54").expect("__consumer_offsets 0");
+    robot.press("i").expect("Partitions: 54").expect("__consum~_offsets 0");
 }
 
 #[test]
@@ -78,6 +78,15 @@ fn traffic_is_a_lower_bound_until_all_topics_of_the_user_are_measured() {
     robot.expect("Brokers: 3 >700 records/s");
     robot.send(writes("refunds", 20));
     robot.expect("Brokers: 3 720 records/s");
+}
+
+#[test]
+fn traffic_of_zero_is_shown_only_if_all_topics_are_measured() {
+    let mut robot = with_internal_topic(3);
+    robot.send(writes("orders", 0));
+    assert!(!robot.text().contains("records/s"));
+    robot.send(writes("refunds", 0));
+    robot.expect("Brokers: 3 0 records/s");
 }
 
 #[test]

@@ -25,7 +25,7 @@ const REFRESH: &str = ".ci/refresh";
 /// Pictures with their size and the keys that lead to them.
 const PICTURES: [(&str, (u16, u16), &str); 8] = [
     ("pulse", (140, 38), "1"),
-    ("partitions", (128, 30), "5 down down down down"),
+    ("partitions", (128, 30), "5 down down"),
     ("quorum", (128, 18), "2"),
     ("group", (144, 32), "6 e"),
     ("topic", (140, 36), "4 down d"),

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 
 use super::health::{Counts, Criteria, Health, MinIsr};
@@ -45,6 +45,17 @@ pub struct TopicSummary {
     pub counts: Counts,
     /// Partitions that are not [`Health::Well`], in order.
     unwell: Option<Arc<[(PartitionId, Health)]>>,
+    /// Partitions whose preferred leader has left the ISR, in order.
+    failed_over: Option<Arc<[PartitionId]>>,
+}
+
+/// Returns true if the preferred leader has left the ISR. It was never in it if the partition has had no election, or if
+/// a reassignment is adding it.
+fn has_failed_over(partition: &Partition<'_>, criteria: &Criteria<'_>) -> bool {
+    let Some(preferred) = partition.replicas.first() else { return false };
+    let is_added = criteria.replication(partition).adding.contains(preferred);
+    let has_new_leader = partition.leader.is_some() && partition.epoch != Some(LeaderEpoch(0));
+    has_new_leader && !is_added && !partition.isr.contains(preferred)
 }
 
 impl TopicSummary {
@@ -52,6 +63,7 @@ impl TopicSummary {
     pub fn of(topic: &Arc<TopicColumns>, criteria: TopicCriteria) -> Self {
         let mut counts = Counts::default();
         let mut unwell = Vec::new();
+        let mut failed_over = Vec::new();
         for (number, partition) in topic.partitions() {
             let criteria = criteria.of(number);
             counts.add(&partition, &criteria);
@@ -59,9 +71,14 @@ impl TopicSummary {
             if health != Health::Well {
                 unwell.push((number, health));
             }
+            if health.is_problem() && has_failed_over(&partition, &criteria) {
+                failed_over.push(number);
+            }
         }
+
+        let failed_over = (!failed_over.is_empty()).then(|| failed_over.into());
         let unwell = (!unwell.is_empty()).then(|| unwell.into());
-        Self { of: Arc::clone(topic), criteria, counts, unwell }
+        Self { of: Arc::clone(topic), criteria, counts, unwell, failed_over }
     }
 
     /// Returns true if the totals were computed from this topic.
@@ -95,6 +112,11 @@ impl TopicSummary {
     /// Returns the partitions that are not [`Health::Well`], in order.
     pub fn unhealthy(&self) -> &[(PartitionId, Health)] {
         self.unwell.as_deref().unwrap_or_default()
+    }
+
+    /// Returns the partitions that have another leader while the preferred one is out of sync, in order.
+    pub fn failed_over(&self) -> &[PartitionId] {
+        self.failed_over.as_deref().unwrap_or_default()
     }
 
     /// Returns the state of a partition.

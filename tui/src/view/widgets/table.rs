@@ -34,6 +34,7 @@ pub struct Heading {
     is_growing: bool,
     has_names: bool,
     has_states: bool,
+    is_secondary: bool,
 }
 
 impl Heading {
@@ -49,6 +50,7 @@ impl Heading {
             is_growing: false,
             has_names: false,
             has_states: false,
+            is_secondary: false,
         }
     }
 
@@ -77,8 +79,12 @@ impl Heading {
         Self { has_names: true, ..self }
     }
 
-    /// Marks the column as one of states. They lose their earlier values before anything is shortened, and are shortened
-    /// last.
+    /// Limits the column to a quarter of the table, unless the others leave more.
+    pub fn secondary(self) -> Self {
+        Self { is_secondary: true, ..self }
+    }
+
+    /// Marks the column as one of states. They are shortened last, and lose their remarks before that.
     pub fn states(self) -> Self {
         Self { has_states: true, ..self }
     }
@@ -106,9 +112,9 @@ fn drop_ranked(headings: &[Heading], columns: &mut Widths, room: u16) {
     }
 }
 
-/// Shortens a changed value such as `1,2,3→1,3` to `→1,3`.
-fn without_earlier_value(theme: Theme, text: &str) -> &str {
-    text.find(theme.symbols().arrow).map_or(text, |at| &text[at..])
+/// Shortens a state such as `1,3 (broker 2 out)` to `1,3`.
+fn without_remark(text: &str) -> &str {
+    text.split_once(" (").map_or(text, |(state, _)| state)
 }
 
 /// Table of the visible rows of a list.
@@ -201,7 +207,7 @@ impl DataTable {
             let cell = |&(index, width): &(usize, u16)| {
                 let mut span = row.get_mut(index).map(std::mem::take).unwrap_or_default();
                 if headings[index].has_states && columns_of(&span.content) > usize::from(width) {
-                    span.content = without_earlier_value(theme, &span.content).to_owned().into();
+                    span.content = without_remark(&span.content).to_owned().into();
                 }
                 if columns_of(&span.content) > usize::from(width) {
                     let shortened = if headings[index].has_names { shorten_middle } else { shorten };
@@ -216,18 +222,30 @@ impl DataTable {
     /// Returns the columns that fit, with their widths.
     fn widths(&self, room: u16) -> Widths {
         let wanted = |(index, heading): (usize, &Heading)| {
-            let max_width = if heading.has_names || heading.has_states { room / 2 } else { WIDEST };
+            let max_width = if heading.is_secondary {
+                room / 4
+            } else if heading.has_names || heading.has_states {
+                room / 2
+            } else {
+                WIDEST
+            };
             (index, self.content_width(index).min(max_width).max(heading.min_width))
         };
         let mut columns: Widths = self.headings.iter().enumerate().map(wanted).collect();
 
         drop_ranked(&self.headings, &mut columns, room);
-        if total_width(&columns) > room {
+        if self.width_with_shortest_names(&columns) > room {
             self.narrow_states(&mut columns);
         }
         self.shorten_texts(&mut columns, room);
         self.distribute_spare_room(&mut columns, room);
         columns
+    }
+
+    fn width_with_shortest_names(&self, columns: &Widths) -> u16 {
+        let names = columns.iter().filter(|(index, _)| self.headings[*index].has_names);
+        let saved: u16 = names.map(|(_, width)| width.saturating_sub(NARROWEST)).sum();
+        total_width(columns).saturating_sub(saved)
     }
 
     /// Returns the width of the widest cell of a column.
@@ -236,13 +254,13 @@ impl DataTable {
         cells.map(|cell| columns_of(&cell.content)).max().unwrap_or(0).min(1_000) as u16
     }
 
-    /// Narrows the columns of states to the width that they need without their earlier values.
+    /// Narrows the columns of states to the width that they need without their remarks.
     fn narrow_states(&self, columns: &mut Widths) {
         for (index, width) in columns {
             let heading = &self.headings[*index];
             if heading.has_states {
                 let cells = self.rows.iter().filter_map(|row| row.get(*index));
-                let widths = cells.map(|cell| columns_of(without_earlier_value(self.theme, &cell.content)));
+                let widths = cells.map(|cell| columns_of(without_remark(&cell.content)));
                 let needed = widths.max().unwrap_or(0) as u16;
                 *width = needed.max(heading.min_width).min(*width);
             }
@@ -262,10 +280,13 @@ impl DataTable {
         }
     }
 
-    /// Gives spare room to growing columns and names, from left to right.
+    /// Gives spare room to growing columns and names, from left to right, and to secondary columns last.
     fn distribute_spare_room(&self, columns: &mut Widths, room: u16) {
         let mut spare = room - total_width(columns);
-        for (index, width) in columns {
+        let mut by_priority: Vec<_> = columns.iter_mut().collect();
+        by_priority.sort_by_key(|(index, _)| self.headings[*index].is_secondary);
+
+        for (index, width) in by_priority {
             let heading = &self.headings[*index];
             if heading.is_growing || heading.has_names {
                 let more = self.content_width(*index).saturating_sub(*width).min(spare);
@@ -306,16 +327,16 @@ mod tests {
     }
 
     #[test]
-    fn state_loses_only_its_earlier_value_beside_a_long_name() {
+    fn state_loses_its_remark_only_if_a_shorter_name_does_not_help() {
         let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
         let line = |width| {
             let headings = vec![Heading::left("TOPIC").names(), Heading::left("ISR").states()];
-            let row = ["payments.settled.v2", "101,105->101 without 105"].map(|cell| theme.plain(cell));
+            let row = ["payments.settled.v2", "101 (broker 105 out)"].map(|cell| theme.plain(cell));
             DataTable::new(theme, headings, vec![row.to_vec()]).into_lines(width)[1].to_string()
         };
-        assert_eq!(line(60), "payments.settled.v2  101,105->101 without 105");
-        assert_eq!(line(40), "payments.settled.v2  ->101 without 105");
-        assert!(line(34).ends_with("v2  ->101 without 105"), "{}", line(34));
+        assert_eq!(line(60), "payments.settled.v2  101 (broker 105 out)");
+        assert_eq!(line(40), "payments.~ttled.v2  101 (broker 105 out)");
+        assert!(line(18).ends_with("v2  101"), "{}", line(18));
     }
 
     #[test]
