@@ -413,17 +413,15 @@ impl Table {
     }
 
     /// Returns the minimum width of each column. Numbers and times never wrap, names wrap only if they are long, other text and
-    /// headings wrap between words.
-    fn least(&self, with_head: bool) -> Vec<usize> {
+    /// headings wrap between words. A word may be broken after `word_max` characters.
+    fn least(&self, with_head: bool, word_max: usize) -> Vec<usize> {
         /// At least this many characters of a name are on one line.
         const NAME: usize = 24;
-        /// At least this many characters of other text are on one line.
-        const TEXT: usize = 12;
         let column = |(index, head): (usize, &String)| {
             let of_cell = |cell: &Cell| match (cell.to_the_right || cell.is_time, index) {
                 (true, _) => width(&cell.text),
                 (false, 0) => width(&cell.text).min(NAME),
-                (false, _) => cell.text.split(' ').map(width).max().unwrap_or(0).min(TEXT),
+                (false, _) => cell.text.split(' ').map(width).max().unwrap_or(0).min(word_max),
             };
             let cells = self.rows.iter().filter_map(|row| row.get(index)).map(of_cell).max().unwrap_or(0);
             let words = if with_head { split_head(head).split(' ').map(width).max().unwrap_or(0) } else { 0 };
@@ -432,20 +430,35 @@ impl Table {
         self.head.iter().enumerate().map(column).collect()
     }
 
+    /// Returns the length up to which words stay whole: the greatest that leaves room for every column with values.
+    fn word_max(&self, width: u16, with_head: bool) -> usize {
+        /// Shorter pieces of a word are unreadable.
+        const PIECE: usize = 12;
+        /// Lengths of the id of a change, and of a local address or a list of roles.
+        const WHOLE: [usize; 2] = [20, 17];
+
+        let fits = |word_max: &usize| {
+            let columns = self.least(with_head, *word_max).into_iter().enumerate();
+            let with_values = columns.filter(|(index, _)| !self.has_no_values(*index));
+            with_values.map(|(_, least)| least + GAP).sum::<usize>() <= usize::from(width) + GAP
+        };
+        WHOLE.into_iter().find(fits).unwrap_or(PIECE)
+    }
+
     /// Wraps the table to the width of the terminal. Columns that do not fit at all are omitted and listed below the
     /// table, because a column that is one letter wide is unreadable. The first column (the name) and the last one
     /// (usually the state) are always shown.
     fn wrapped(&self, coloured: bool, width: u16, with_head: bool) -> String {
-        let least = self.least(with_head);
+        let least = self.least(with_head, self.word_max(width, with_head));
         let needed = |indexes: &[usize]| {
             indexes.iter().map(|index| least[*index]).sum::<usize>() + GAP * indexes.len().saturating_sub(1)
         };
         let last = self.head.len().saturating_sub(1);
         let mut indexes: Vec<usize> = if last == 0 { vec![0] } else { vec![0, last] };
 
-        // A time takes the space of several other columns, so it is the first to be omitted.
+        // Columns without values are omitted first. Times are next, because each takes the space of several other columns.
         let mut optional: Vec<usize> = (1..last).collect();
-        optional.sort_by_key(|index| self.has_time(*index));
+        optional.sort_by_key(|index| (self.has_no_values(*index), self.has_time(*index)));
         for index in optional {
             indexes.push(index);
             if needed(&indexes) > usize::from(width) {
@@ -470,6 +483,10 @@ impl Table {
             text.push('\n');
         }
         text
+    }
+
+    fn has_no_values(&self, column: usize) -> bool {
+        self.rows.iter().filter_map(|row| row.get(column)).all(|cell| cell.text == "-")
     }
 
     fn has_time(&self, column: usize) -> bool {
@@ -668,6 +685,18 @@ mod tests {
         payments-of-yesterday  1234567  ok
         (hidden for lack of space: UNDER-REPLICATED, LEADER BYTES; see --columns)
         ");
+    }
+
+    #[test]
+    fn empty_column_makes_room_for_a_whole_address() {
+        let mut table = Table::new(["ID", "RACK", "ADDRESS", "STATE"]);
+        table.row(["1".into(), Cell::text("-"), "127.0.0.1:43585".into(), "up".into()]);
+
+        let text = table.lay_out(false, Some(30), true);
+        assert!(text.contains("127.0.0.1:43585") && text.contains("lack of space: RACK;"), "{text}");
+
+        let narrower = table.lay_out(false, Some(24), true);
+        assert!(narrower.contains("127.0.0.1:"), "a wrapped value is better than none: {narrower}");
     }
 
     #[test]
