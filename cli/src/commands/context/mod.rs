@@ -64,7 +64,8 @@ pub enum ContextCommand {
     /// Remove a context
     ///
     /// Changes only your configuration file, not the cluster. If one of the names is unknown, nothing is
-    /// removed. The context of a local cluster is removed by `kr dev down --delete`.
+    /// removed. The context of a local cluster is removed by `kr dev down --delete`. `kr undo` does not
+    /// restore a context.
     #[command(aliases = ["rm", "delete"])]
     #[command(after_help = "Examples:\n  kr context remove staging")]
     Remove(remove::RemoveArgs),

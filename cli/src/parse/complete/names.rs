@@ -24,7 +24,12 @@ use crate::parse::tree;
 pub(super) fn of(kind: Names, current: &str, typed: &TypedCommand) -> Vec<String> {
     match kind {
         Names::AnyOf(kinds) => kinds.iter().flat_map(|kind| of(*kind, current, typed)).collect(),
-        Names::Listed(listing) => cache::names(listing, typed).unwrap_or_default(),
+        Names::Listed(listing) => {
+            let mut names = cache::names(listing, typed).unwrap_or_default();
+            // Like hidden files, these need their first character. Their many partitions would bury the user's.
+            names.retain(|name| !current.is_empty() || !name.starts_with("__"));
+            names
+        }
         Names::Words(words) => texts(words),
         Names::After(start, kind) => match current.strip_prefix(start) {
             Some(rest) => of(*kind, rest, typed).iter().map(|name| format!("{start}{name}")).collect(),

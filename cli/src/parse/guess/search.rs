@@ -14,7 +14,7 @@ const SYNONYMS: [&[&str]; 5] = [
     &["list", "ls", "get"],
     &["describe", "show", "info", "inspect", "status", "get", "view"],
     &["create", "add", "new"],
-    &["delete", "del", "drop"],
+    &["delete", "del", "drop", "revoke"],
     &["set", "alter", "update", "edit"],
 ];
 
