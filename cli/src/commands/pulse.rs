@@ -321,7 +321,7 @@ fn events(cluster: &ClusterState) -> Vec<EventLine> {
             if folded.alike > 0 { format!(" and {} more like this", folded.alike) } else { String::new() };
         let text = format!(
             "{}  {}{alike}",
-            folded.event.change.kind().word(),
+            folded.event.change.kind().label(),
             line::describe_change(&folded.event.change)
         );
         EventLine { time: time(folded.event.when.latest()), text }

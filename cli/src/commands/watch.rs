@@ -380,11 +380,7 @@ async fn wait_until(end: Option<Instant>) {
 
 fn describe_line(folded: EventLine<'_>) -> String {
     let event = folded.event;
-    let label = match event.change.kind() {
-        // JSON keeps the released word.
-        EventKind::Controller => "ACTIVE",
-        kind => kind.word(),
-    };
+    let label = event.change.kind().label();
 
     let mut text = format!(
         "{}  {:<8}  {}",

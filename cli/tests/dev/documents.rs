@@ -216,7 +216,7 @@ fn run_readme(user: &User, start: fn(&User, &str) -> Session) {
 fn watch_failover(session: &mut Session) {
     let steps = [
         ("LIVE", "8"),
-        ("LEADS", "L"),
+        ("LEADERS", "L"),
         ("0 lost", "K"),
         ("After: kill", "5"),
         ("out)", "1"),

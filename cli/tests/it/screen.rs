@@ -237,7 +237,7 @@ async fn lost_controller_is_shown_with_the_epoch_of_its_successor() {
         let is_next = |screen: &Screen| screen.cluster_state().controller().is_some_and(|now| now != lost);
         screen.until("the next controller", is_next).await;
         let next = screen.cluster_state().controller().expect("there is an active controller");
-        screen.shows(&format!("Active controller {next}")).await;
+        screen.shows(&format!("Active controller {lost}->{next}")).await;
         screen.until("its loss counts", |screen| screen.text().contains("no more may fail")).await;
         act(&cluster, heal, lost).await;
     }

@@ -116,7 +116,7 @@ const COLUMNS: &[Column] = &[
     })
     .ranked(5)
     .about("broker.rack"),
-    Column::number("leads", "LEADS", 7, |cluster_state, row| load(cluster_state, row, |load| load.leads))
+    Column::number("leads", "LEADERS", 7, |cluster_state, row| load(cluster_state, row, |load| load.leads))
         .about("partitions it leads"),
     Column::number("replicas", "REPLICAS", 8, |cluster_state, row| {
         load(cluster_state, row, |load| load.replicas)

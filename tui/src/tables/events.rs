@@ -46,6 +46,11 @@ const COLUMNS: &[Column] = &[
         None => Field::Missing("-"),
     })
     .toned(row_tone)
+    .labelled(|cluster_state, row| {
+        let kind = event_of(cluster_state, row)?.change.kind();
+        (kind == EventKind::Controller).then(|| kind.label().to_owned())
+    })
+    .with_synonyms(&[("active", "ctrl")])
     .about("kind of change"),
     Column::text("subject", "SUBJECT", 14, |cluster_state, row| {
         match (event_of(cluster_state, row), folded(row)) {

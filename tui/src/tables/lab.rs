@@ -65,7 +65,7 @@ const COLUMNS: &[Column] = &[
     })
     .ranked(1)
     .about("nodes that it cannot reach; clients reach every node"),
-    Column::number("leads", "LEADS", 5, |cluster_state, row| {
+    Column::number("leads", "LEADERS", 7, |cluster_state, row| {
         Field::maybe(node_of(cluster_state, row).and_then(|node| node.leads), "-")
     })
     .ranked(2)
@@ -151,7 +151,7 @@ pub fn consequences(cluster_state: &ClusterState) -> Vec<FaultEffect> {
         };
         let kind = event.change.kind();
         let text = format!("{}: {}", field("subject"), field("what"));
-        add(event.when.latest(), kind.word(), text, events::tone(kind));
+        add(event.when.latest(), kind.label(), text, events::tone(kind));
     }
 
     // A pause that began before the fault counts if it lasted beyond it.

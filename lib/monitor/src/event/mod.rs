@@ -235,8 +235,15 @@ kr_text::named_enum! {
         Lab = "LAB",
     }
 
-    /// Returns the label of the kind, at most eight columns wide.
+    /// Returns the name in output for programs.
     pub fn word;
+}
+
+impl EventKind {
+    /// Returns the name for people, at most eight columns wide.
+    pub fn label(self) -> &'static str {
+        if self == Self::Controller { "ACTIVE" } else { self.word() }
+    }
 }
 
 impl Change {
