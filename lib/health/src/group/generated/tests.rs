@@ -40,6 +40,7 @@ const CLUSTERS: [fn(&mut Facts); 5] = [
 ];
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the variable only selects the seeds")]
 fn alarm_follows_the_true_wait_of_generated_consumers() {
     let selected = std::env::var("KR_TEST_SEEDS").ok();
     let seeds: Vec<u64> = match &selected {
