@@ -1754,6 +1754,438 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  # Manage contexts: named clusters with their settings
+  export extern "kr context" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr context list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List contexts
+  export extern "kr context list" [
+    --output(-o): string@"nu-complete kr context list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  # Select the current context
+  export extern "kr context use" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name: string              # Name of the context
+  ]
+
+  def "nu-complete kr context current output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Print the name of the current context
+  export extern "kr context current" [
+    --output(-o): string@"nu-complete kr context current output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr context show output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the settings of a context
+  export extern "kr context show" [
+    --output(-o): string@"nu-complete kr context show output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name?: string             # Name of the context [default: the current one]
+  ]
+
+  def "nu-complete kr context add read_only" [] {
+    [ "true" "false" ]
+  }
+
+  def "nu-complete kr context add confirm" [] {
+    [ "ask" "type-name" ]
+  }
+
+  def "nu-complete kr context add tui_deletes" [] {
+    [ "true" "false" ]
+  }
+
+  def "nu-complete kr context add color" [] {
+    [ "red" "yellow" "green" "blue" "magenta" "cyan" ]
+  }
+
+  def "nu-complete kr context add expect_denied" [] {
+    [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
+  }
+
+  # Add a context
+  export extern "kr context add" [
+    --read-only: string@"nu-complete kr context add read_only" # Refuse all changes to this cluster; --read-only=false allows them again
+    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
+    --confirm: string@"nu-complete kr context add confirm" # Confirm changes with yes, or by typing the name of the target
+    --max-blast: string       # Maximum number of targets that one command may change
+    --tui-deletes: string@"nu-complete kr context add tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
+    --expect-cluster-id: string # Refuse changes if the brokers belong to a cluster with another id
+    --color: string@"nu-complete kr context add color" # Color of the context in prompts and in `kr tui`
+    --ask-password            # Ask for the SASL password and store it in a file
+    --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
+    --ignore-group: string    # Report no problems of these groups; * stands for any text
+    --ignore-topic: string    # Report no problems of these topics; * stands for any text
+    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    --expect-denied: string@"nu-complete kr context add expect_denied" # Do not fail the diagnosis if the cluster denies this data
+    --use                     # Make it the current context
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name: string              # Name of the new context
+  ]
+
+  def "nu-complete kr context edit read_only" [] {
+    [ "true" "false" ]
+  }
+
+  def "nu-complete kr context edit confirm" [] {
+    [ "ask" "type-name" ]
+  }
+
+  def "nu-complete kr context edit tui_deletes" [] {
+    [ "true" "false" ]
+  }
+
+  def "nu-complete kr context edit color" [] {
+    [ "red" "yellow" "green" "blue" "magenta" "cyan" ]
+  }
+
+  def "nu-complete kr context edit expect_denied" [] {
+    [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
+  }
+
+  # Change a context with options, or in an editor
+  export extern "kr context edit" [
+    --read-only: string@"nu-complete kr context edit read_only" # Refuse all changes to this cluster; --read-only=false allows them again
+    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
+    --confirm: string@"nu-complete kr context edit confirm" # Confirm changes with yes, or by typing the name of the target
+    --max-blast: string       # Maximum number of targets that one command may change
+    --tui-deletes: string@"nu-complete kr context edit tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
+    --expect-cluster-id: string # Refuse changes if the brokers belong to a cluster with another id
+    --color: string@"nu-complete kr context edit color" # Color of the context in prompts and in `kr tui`
+    --ask-password            # Ask for the SASL password and store it in a file
+    --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
+    --ignore-group: string    # Report no problems of these groups; * stands for any text
+    --ignore-topic: string    # Report no problems of these topics; * stands for any text
+    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    --expect-denied: string@"nu-complete kr context edit expect_denied" # Do not fail the diagnosis if the cluster denies this data
+    --unset: string           # Remove a property or key, such as sasl.username, protected or color
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name: string              # Name of the context
+  ]
+
+  # Remove a context
+  export extern "kr context remove" [
+    --yes(-y)                 # Do not ask for confirmation
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Names of the contexts
+  ]
+
+  # Rename a context
+  export extern "kr context rename" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    from: string              # Current name
+    to: string                # New name
+  ]
+
+  def "nu-complete kr context import format" [] {
+    [ "java" "librdkafka" "kcat" "kafkactl" "rpk" "kcl" "kaf" ]
+  }
+
+  def "nu-complete kr context import output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Import contexts from a file of another client or tool
+  export extern "kr context import" [
+    --name: string            # Name of the new context, if the file describes one cluster [default: the name in the file, or the file name]
+    --secrets-to: path        # Copy each secret to a file in this directory, instead of referring to FILE
+    --replace                 # Overwrite existing contexts
+    --use                     # Also make the file's current context the current one here
+    --dry-run                 # Show what would be added, without adding anything
+    --output(-o): string@"nu-complete kr context import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    format: string@"nu-complete kr context import format" # Client or tool that the file belongs to
+    file: path                # File to import
+  ]
+
+  def "nu-complete kr context export format" [] {
+    [ "java" "librdkafka" ]
+  }
+
+  # Export a context to a file of another client
+  export extern "kr context export" [
+    --as: string@"nu-complete kr context export format" # Client that the file is for
+    --out: path               # File to write, including secrets, readable only by you [default: standard output, without secrets]
+    --replace                 # Overwrite FILE if it exists
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name?: string             # Name of the context [default: the current one]
+  ]
+
+  def "nu-complete kr context doctor output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Test a connection step by step: DNS, TCP, TLS, SASL, Kafka
+  export extern "kr context doctor" [
+    --output(-o): string@"nu-complete kr context doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name?: string             # Name of the context [default: the current one]
+  ]
+
+  # Accept the .kr.toml file of this project
+  export extern "kr context trust" [
+    --yes(-y)                 # Do not ask for confirmation
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
   # Create, list, describe, configure and delete topics
   export extern "kr topic" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -1917,7 +2349,7 @@ module completions {
   # Show why a topic is large or uneven
   export extern "kr topic analyze" [
     --partition(-p): string   # Only these partitions, such as 0,2,4-7
-    --limit(-n): string       # Sample the newest N offsets [default: 100000, and at most 256 MiB]
+    --limit(-n): string       # Sample the newest N offsets, and older ones if most have no record [default: 100000, and at most 256 MiB]
     --all                     # Read all records instead of a sample
     --window: string          # Period before now for the rates of the partitions
     --top: string             # Number of frequent keys to show
@@ -2694,7 +3126,7 @@ module completions {
     ...names: string          # Topics to read
   ]
 
-  # List and describe consumer groups, show their lag, reset their offsets
+  # List consumer groups, show their lag, reset their offsets
   export extern "kr group" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -2838,17 +3270,22 @@ module completions {
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr group explain fail_on" [] {
+    [ "alarm" ]
+  }
+
   def "nu-complete kr group explain output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Diagnose groups that are stuck, rebalancing, slow or stopped
+  # Measure the progress of groups, in more detail than `kr explain`
   export extern "kr group explain" [
     --group(-g): string       # Same as GROUP
     --regex                   # Treat GROUP as regular expressions that match whole names
     --prefix                  # Treat GROUP as name prefixes
     --all-groups              # Select all groups
     --between: string         # Time between two measurements; should exceed the members' auto.commit.interval.ms
+    --fail-on: string@"nu-complete kr group explain fail_on" # Exit with code 3 only for an alarm, and for every alarm
     --output(-o): string@"nu-complete kr group explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3769,7 +4206,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Explain why partitions are under-replicated or have no leader
+  # Measure the progress of replicas, in more detail than `kr explain`
   export extern "kr partition explain" [
     --topic(-t): string       # Select all partitions of this topic; may be repeated
     --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
@@ -3837,7 +4274,7 @@ module completions {
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
-  # List, reset, export, import and delete offsets
+  # List, export, import and delete offsets
   export extern "kr offset" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -3902,7 +4339,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Reset the committed offsets of consumer groups
+  # Same as `kr group reset`
   export extern "kr offset reset" [
     --group(-g): string       # Same as GROUP
     --regex                   # Treat GROUP as regular expressions that match whole names
@@ -3936,7 +4373,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
+    --help(-h)                # Print help
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -4053,410 +4490,7 @@ module completions {
     group: string             # Name of the group
   ]
 
-  def "nu-complete kr produce partitioner" [] {
-    [ "murmur2" "consistent" "fnv1a" "random" ]
-  }
-
-  def "nu-complete kr produce ignore" [] {
-    [ "partition" "timestamp" "headers" ]
-  }
-
-  def "nu-complete kr produce file_key" [] {
-    [ "name" "stem" "path" ]
-  }
-
-  def "nu-complete kr produce compression" [] {
-    [ "none" "gzip" "snappy" "lz4" "zstd" ]
-  }
-
-  def "nu-complete kr produce acks" [] {
-    [ "all" "1" "0" ]
-  }
-
-  def "nu-complete kr produce output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
-  }
-
-  def "nu-complete kr produce value_type" [] {
-    [ "short" "int" "long" "float" "double" ]
-  }
-
-  def "nu-complete kr produce key_type" [] {
-    [ "short" "int" "long" "float" "double" ]
-  }
-
-  def "nu-complete kr produce json_style" [] {
-    [ "readable" "standard" ]
-  }
-
-  def "nu-complete kr produce schema_id_in" [] {
-    [ "prefix" "header" "none" ]
-  }
-
-  # Write records to a topic from standard input or files
-  export extern "kr produce" [
-    --topic(-t): string       # Same as TOPIC
-    --key(-k): string         # Key for records without one
-    --key-delim(-K): string   # Text between key and value in each line, such as :
-    --delim(-D): string       # Text between records [default: \\n]
-    --header(-H): string      # Add a header to every record; may be repeated
-    --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
-    --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
-    --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
-    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
-    --format(-f): string      # Format of the input; --help lists its tokens
-    --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
-    --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
-    --file-per-record         # Write each file as one record
-    --file-key: string@"nu-complete kr produce file_key" # Use the name of each file as the key of its record
-    --compression(-z): string@"nu-complete kr produce compression" # Compression codec [default: none]
-    --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record [default: all]
-    --transactional-id: string # Write all records in one transaction with this transactional id
-    --transaction-timeout: string # Time after which the broker aborts the transaction [default: 1m]
-    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
-    --failed: path            # Save the input that is not written to this new file, to send it again; records of unknown outcome go to FILE.unknown
-    --output(-o): string@"nu-complete kr produce output" # Output format of the summary
-    --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
-    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
-    --key-schema: path        # Schema of the keys, in the same forms
-    --value-type: string@"nu-complete kr produce value_type" # Treat values as binary numbers, as Java's serializers write them
-    --key-type: string@"nu-complete kr produce key_type" # Treat keys as binary numbers
-    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
-    --key-message: string     # Protobuf message of the keys
-    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
-    --json-style: string@"nu-complete kr produce json_style" # Spelling of values in JSON [default: readable]
-    --schema-id-in: string@"nu-complete kr produce schema_id_in" # Place of the schema id in a record [default: prefix, or as in a line of -J]
-    -P                        # Produce, as in kcat
-    -l                        # Read files line by line, as in kcat
-    --sync                    # Keep the order and wait for all acknowledgements, as the console producer can
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    topic?: string            # Topic to write to. With -J, or %t in -f, use - to let each record name its topic
-    ...files: path            # Files to read; - is standard input [default: -]
-  ]
-
-  def "nu-complete kr consume ack" [] {
-    [ "accept" "release" "reject" ]
-  }
-
-  def "nu-complete kr consume partitioner" [] {
-    [ "murmur2" "consistent" "fnv1a" "random" ]
-  }
-
-  def "nu-complete kr consume output" [] {
-    [ "value" "json" ]
-  }
-
-  def "nu-complete kr consume value_type" [] {
-    [ "short" "int" "long" "float" "double" ]
-  }
-
-  def "nu-complete kr consume key_type" [] {
-    [ "short" "int" "long" "float" "double" ]
-  }
-
-  def "nu-complete kr consume json_style" [] {
-    [ "readable" "standard" ]
-  }
-
-  # Read records from topics
-  export extern "kr consume" [
-    --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
-    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
-    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
-    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
-    --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
-    --limit(-n): string       # Stop after N records
-    --per-partition: string   # Stop reading each partition after N records
-    --follow(-F)              # Keep running and print new records as they arrive
-    --group(-g): string       # Join this consumer group and start at its committed offsets
-    --commit                  # Commit the offsets of printed records
-    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
-    --share: string           # Join this share group, which gives each record to one of its members
-    --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
-    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
-    --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
-    --format(-f): string      # Format of a record; --help lists its tokens
-    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
-    --output: string@"nu-complete kr consume output" # Output format: value or json
-    --json-values             # In JSON output, embed keys and values that are JSON themselves
-    --no-value                # Omit values
-    --headers-only            # Omit keys and values
-    --truncate: string        # Cut keys and values after this many bytes
-    --show-null(-Z)           # Print NULL for missing keys and values
-    --uncommitted             # Include records of open and aborted transactions
-    --rack: string            # Read from replicas in this rack if possible
-    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
-    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
-    --raw                     # Print the stored bytes, also at a terminal
-    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
-    --key-schema: path        # Schema of the keys, in the same forms
-    --value-type: string@"nu-complete kr consume value_type" # Treat values as binary numbers, as Java's serializers write them
-    --key-type: string@"nu-complete kr consume key_type" # Treat keys as binary numbers
-    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
-    --key-message: string     # Protobuf message of the keys
-    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
-    --json-style: string@"nu-complete kr consume json_style" # Spelling of values in JSON [default: readable]
-    --from-beginning          # Same as --offset start
-    -e                        # Stop at the current end, as in kcat
-    -C                        # Consume, as in kcat
-    -u                        # Print records as they arrive, as in kcat
-    --whitelist: string       # Same as TOPIC with --regex
-    --isolation-level: string # Same as the property isolation.level
-    --formatter: string       # One of Kafka's own formatters
-    --key-deserializer: string # Same as the property key.deserializer
-    --value-deserializer: string # Same as the property value.deserializer
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topics to read
-  ]
-
-  def "nu-complete kr tail ack" [] {
-    [ "accept" "release" "reject" ]
-  }
-
-  def "nu-complete kr tail partitioner" [] {
-    [ "murmur2" "consistent" "fnv1a" "random" ]
-  }
-
-  def "nu-complete kr tail output" [] {
-    [ "value" "json" ]
-  }
-
-  def "nu-complete kr tail value_type" [] {
-    [ "short" "int" "long" "float" "double" ]
-  }
-
-  def "nu-complete kr tail key_type" [] {
-    [ "short" "int" "long" "float" "double" ]
-  }
-
-  def "nu-complete kr tail json_style" [] {
-    [ "readable" "standard" ]
-  }
-
-  # Print the last records of topics and keep following
-  export extern "kr tail" [
-    --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
-    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
-    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
-    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
-    --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
-    --limit(-n): string       # Stop after N records
-    --per-partition: string   # Stop reading each partition after N records
-    --follow(-F)              # Keep running and print new records as they arrive
-    --group(-g): string       # Join this consumer group and start at its committed offsets
-    --commit                  # Commit the offsets of printed records
-    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
-    --share: string           # Join this share group, which gives each record to one of its members
-    --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
-    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
-    --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
-    --format(-f): string      # Format of a record; --help lists its tokens
-    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
-    --output: string@"nu-complete kr tail output" # Output format: value or json
-    --json-values             # In JSON output, embed keys and values that are JSON themselves
-    --no-value                # Omit values
-    --headers-only            # Omit keys and values
-    --truncate: string        # Cut keys and values after this many bytes
-    --show-null(-Z)           # Print NULL for missing keys and values
-    --uncommitted             # Include records of open and aborted transactions
-    --rack: string            # Read from replicas in this rack if possible
-    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
-    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
-    --raw                     # Print the stored bytes, also at a terminal
-    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
-    --key-schema: path        # Schema of the keys, in the same forms
-    --value-type: string@"nu-complete kr tail value_type" # Treat values as binary numbers, as Java's serializers write them
-    --key-type: string@"nu-complete kr tail key_type" # Treat keys as binary numbers
-    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
-    --key-message: string     # Protobuf message of the keys
-    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
-    --json-style: string@"nu-complete kr tail json_style" # Spelling of values in JSON [default: readable]
-    --from-beginning          # Same as --offset start
-    -e                        # Stop at the current end, as in kcat
-    -C                        # Consume, as in kcat
-    -u                        # Print records as they arrive, as in kcat
-    --whitelist: string       # Same as TOPIC with --regex
-    --isolation-level: string # Same as the property isolation.level
-    --formatter: string       # One of Kafka's own formatters
-    --key-deserializer: string # Same as the property key.deserializer
-    --value-deserializer: string # Same as the property value.deserializer
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topics to read
-  ]
-
-  def "nu-complete kr resend output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Send dead letters back to their topics, or one record again
-  export extern "kr resend" [
-    --record: string          # Only send this record; if it is no dead letter, send it to its own topic
-    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
-    --offset: string          # Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
-    --until: string           # Position to stop at: an offset or a TIME; the record there is not sent [default: the current end]
-    --where: string           # Only send records that match, such as `key == "a" && value.amount > 10`
-    --limit(-n): string       # Stop after N records
-    --to: string              # Send all records to this topic, whatever their headers name
-    --skip                    # Mark the records as done without sending them
-    --again                   # Include records that an earlier run has sent or skipped
-    --unconfirmed             # Only select records that an interrupted run may have sent
-    --group(-g): string       # Group that stores the progress
-    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr resend output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    topic: string             # Topic with the dead letters
-  ]
-
-  def "nu-complete kr copy compression" [] {
-    [ "none" "gzip" "snappy" "lz4" "zstd" ]
-  }
-
-  def "nu-complete kr copy output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Copy topics with the offsets of their groups to a cluster or an archive, and back
-  export extern "kr copy" [
-    --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
-    --from: string            # Cluster to read: a context, or HOST:PORT of a broker [default: the selected cluster]
-    --to: string              # Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
-    --from-archive: path      # Read this archive, by default with all its topics; - is standard input
-    --to-archive: path        # Write or continue this archive; - is standard output
-    --as: string              # Name of the target topic; {topic} stands for the name of the source
-    --replication-factor(-r): string # Replicas per partition of new topics [default: as in the source, at most one per broker]
-    --config-entry(-C): string # Give new topics this config instead of the source's; may be repeated
-    --append                  # Also copy to topics that have other records
-    --compression(-z): string@"nu-complete kr copy compression" # Compress the copies with this codec [default: as in the source]
-    --rewrite-keys            # Allow other schema ids in keys, although producers then choose other partitions
-    --salvage                 # Restore the intact part of a damaged or incomplete archive
-    --exclude: string         # Leave out these topics; * matches any text; may be repeated
-    --exclude-config: string  # Neither copy nor compare these configs; * matches any text; may be repeated
-    --partition(-p): string   # Only copy these partitions, such as 0,2,4-7; may be repeated
-    --offset: string          # Position to start at: an offset, -N for the last N of each partition, a TIME such as -1h, or FROM:UNTIL
-    --until: string           # Position to stop at: an offset or a TIME; the record there is not copied [default: the current end]
-    --tail: string            # Only copy the last N records of all partitions together, by timestamp
-    --where: string           # Only copy records that match, such as `key == "a" && value.amount > 10`
-    --group(-g): string       # Only copy the offsets of this group; may be repeated [default: all groups, but none within one cluster]
-    --all-groups              # Copy the offsets of all groups, also within one cluster
-    --no-groups               # Copy no offsets of groups
-    --no-schemas              # Copy no schemas, and leave the schema ids in the records as they are
-    --list                    # Check the archive and list its topics, without a cluster
-    --verify                  # Compare both sides afterwards, and exit with 3 if something is lost; with --dry-run, only compare
-    --strict                  # Also exit with 3 for differences without a loss, as before a cut-over
-    --rate: string            # Maximum rate of reading per second: 100 for records, 1MiB for bytes
-    --progress-dir: path      # Directory of the cache with which a copy continues quickly [default: ~/.local/state/kr/copies]
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr copy output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topic names; `-` reads them from standard input
-  ]
-
-  # List, check, register and delete the schemas of a schema registry
+  # List, check, register and delete schemas in a registry
   export extern "kr schema" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -5280,6 +5314,410 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr produce partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
+  def "nu-complete kr produce ignore" [] {
+    [ "partition" "timestamp" "headers" ]
+  }
+
+  def "nu-complete kr produce file_key" [] {
+    [ "name" "stem" "path" ]
+  }
+
+  def "nu-complete kr produce compression" [] {
+    [ "none" "gzip" "snappy" "lz4" "zstd" ]
+  }
+
+  def "nu-complete kr produce acks" [] {
+    [ "all" "1" "0" ]
+  }
+
+  def "nu-complete kr produce output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
+  }
+
+  def "nu-complete kr produce value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr produce key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr produce json_style" [] {
+    [ "readable" "standard" ]
+  }
+
+  def "nu-complete kr produce schema_id_in" [] {
+    [ "prefix" "header" "none" ]
+  }
+
+  # Write records to a topic from standard input or files
+  export extern "kr produce" [
+    --topic(-t): string       # Same as TOPIC
+    --key(-k): string         # Key for records without one
+    --key-delim(-K): string   # Text between key and value in each line, such as :
+    --delim(-D): string       # Text between records [default: \\n]
+    --header(-H): string      # Add a header to every record; may be repeated
+    --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
+    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
+    --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
+    --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
+    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
+    --format(-f): string      # Format of the input; --help lists its tokens
+    --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
+    --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
+    --file-per-record         # Write each file as one record
+    --file-key: string@"nu-complete kr produce file_key" # Use the name of each file as the key of its record
+    --compression(-z): string@"nu-complete kr produce compression" # Compression codec [default: none]
+    --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record [default: all]
+    --transactional-id: string # Write all records in one transaction with this transactional id
+    --transaction-timeout: string # Time after which the broker aborts the transaction [default: 1m]
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --failed: path            # Save the input that is not written to this new file, to send it again; records of unknown outcome go to FILE.unknown
+    --output(-o): string@"nu-complete kr produce output" # Output format of the summary
+    --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr produce value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr produce key_type" # Treat keys as binary numbers
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr produce json_style" # Spelling of values in JSON [default: readable]
+    --schema-id-in: string@"nu-complete kr produce schema_id_in" # Place of the schema id in a record [default: prefix, or as in a line of -J]
+    -P                        # Produce, as in kcat
+    -l                        # Read files line by line, as in kcat
+    --sync                    # Keep the order and wait for all acknowledgements, as the console producer can
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    topic?: string            # Topic to write to. With -J, or %t in -f, use - to let each record name its topic
+    ...files: path            # Files to read; - is standard input [default: -]
+  ]
+
+  def "nu-complete kr consume ack" [] {
+    [ "accept" "release" "reject" ]
+  }
+
+  def "nu-complete kr consume partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
+  def "nu-complete kr consume output" [] {
+    [ "value" "json" ]
+  }
+
+  def "nu-complete kr consume value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr consume key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr consume json_style" [] {
+    [ "readable" "standard" ]
+  }
+
+  # Read records from topics
+  export extern "kr consume" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
+    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
+    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
+    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
+    --limit(-n): string       # Stop after N records
+    --per-partition: string   # Stop reading each partition after N records
+    --follow(-F)              # Keep running and print new records as they arrive
+    --group(-g): string       # Join this consumer group and start at its committed offsets
+    --commit                  # Commit the offsets of printed records
+    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
+    --share: string           # Join this share group, which gives each record to one of its members
+    --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
+    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
+    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
+    --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
+    --format(-f): string      # Format of a record; --help lists its tokens
+    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
+    --output: string@"nu-complete kr consume output" # Output format: value or json
+    --json-values             # In JSON output, embed keys and values that are JSON themselves
+    --no-value                # Omit values
+    --headers-only            # Omit keys and values
+    --truncate: string        # Cut keys and values after this many bytes
+    --show-null(-Z)           # Print NULL for missing keys and values
+    --uncommitted             # Include records of open and aborted transactions
+    --rack: string            # Read from replicas in this rack if possible
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
+    --raw                     # Print the stored bytes, also at a terminal
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr consume value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr consume key_type" # Treat keys as binary numbers
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr consume json_style" # Spelling of values in JSON [default: readable]
+    --from-beginning          # Same as --offset start
+    -e                        # Stop at the current end, as in kcat
+    -C                        # Consume, as in kcat
+    -u                        # Print records as they arrive, as in kcat
+    --whitelist: string       # Same as TOPIC with --regex
+    --isolation-level: string # Same as the property isolation.level
+    --formatter: string       # One of Kafka's own formatters
+    --key-deserializer: string # Same as the property key.deserializer
+    --value-deserializer: string # Same as the property value.deserializer
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Topics to read
+  ]
+
+  def "nu-complete kr tail ack" [] {
+    [ "accept" "release" "reject" ]
+  }
+
+  def "nu-complete kr tail partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
+  def "nu-complete kr tail output" [] {
+    [ "value" "json" ]
+  }
+
+  def "nu-complete kr tail value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr tail key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr tail json_style" [] {
+    [ "readable" "standard" ]
+  }
+
+  # Print the last records of topics and keep following
+  export extern "kr tail" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
+    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
+    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
+    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
+    --limit(-n): string       # Stop after N records
+    --per-partition: string   # Stop reading each partition after N records
+    --follow(-F)              # Keep running and print new records as they arrive
+    --group(-g): string       # Join this consumer group and start at its committed offsets
+    --commit                  # Commit the offsets of printed records
+    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
+    --share: string           # Join this share group, which gives each record to one of its members
+    --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
+    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
+    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
+    --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
+    --format(-f): string      # Format of a record; --help lists its tokens
+    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
+    --output: string@"nu-complete kr tail output" # Output format: value or json
+    --json-values             # In JSON output, embed keys and values that are JSON themselves
+    --no-value                # Omit values
+    --headers-only            # Omit keys and values
+    --truncate: string        # Cut keys and values after this many bytes
+    --show-null(-Z)           # Print NULL for missing keys and values
+    --uncommitted             # Include records of open and aborted transactions
+    --rack: string            # Read from replicas in this rack if possible
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe; print Kafka's internal topics in readable form
+    --raw                     # Print the stored bytes, also at a terminal
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr tail value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr tail key_type" # Treat keys as binary numbers
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --json-style: string@"nu-complete kr tail json_style" # Spelling of values in JSON [default: readable]
+    --from-beginning          # Same as --offset start
+    -e                        # Stop at the current end, as in kcat
+    -C                        # Consume, as in kcat
+    -u                        # Print records as they arrive, as in kcat
+    --whitelist: string       # Same as TOPIC with --regex
+    --isolation-level: string # Same as the property isolation.level
+    --formatter: string       # One of Kafka's own formatters
+    --key-deserializer: string # Same as the property key.deserializer
+    --value-deserializer: string # Same as the property value.deserializer
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Topics to read
+  ]
+
+  def "nu-complete kr resend output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Send dead letters back to their topics, or one record again
+  export extern "kr resend" [
+    --record: string          # Only send this record; if it is no dead letter, send it to its own topic
+    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
+    --offset: string          # Position to start at: an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not sent [default: the current end]
+    --where: string           # Only send records that match, such as `key == "a" && value.amount > 10`
+    --limit(-n): string       # Stop after N records
+    --to: string              # Send all records to this topic, whatever their headers name
+    --skip                    # Mark the records as done without sending them
+    --again                   # Include records that an earlier run has sent or skipped
+    --unconfirmed             # Only select records that an interrupted run may have sent
+    --group(-g): string       # Group that stores the progress
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr resend output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    topic: string             # Topic with the dead letters
+  ]
+
+  def "nu-complete kr copy compression" [] {
+    [ "none" "gzip" "snappy" "lz4" "zstd" ]
+  }
+
+  def "nu-complete kr copy output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Copy, back up and restore topics with their groups' offsets
+  export extern "kr copy" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names
+    --prefix                  # Treat names as name prefixes
+    --from: string            # Cluster to read: a context, or HOST:PORT of a broker [default: the selected cluster]
+    --to: string              # Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
+    --from-archive: path      # Read this archive, by default with all its topics; - is standard input
+    --to-archive: path        # Write or continue this archive; - is standard output
+    --previous: path          # Report gaps since this earlier archive, or `none` [default: with --verify, the newest one whose name differs only in numbers]
+    --as: string              # Name of the target topic; {topic} stands for the name of the source
+    --replication-factor(-r): string # Replicas per partition of new topics [default: as in the source, at most one per broker]
+    --config-entry(-C): string # Give new topics this config instead of the source's; may be repeated
+    --append                  # Also copy to topics that have other records
+    --compression(-z): string@"nu-complete kr copy compression" # Compress the copies with this codec [default: as in the source]
+    --rewrite-keys            # Allow other schema ids in keys, although producers then choose other partitions
+    --salvage                 # Restore the intact part of a damaged or incomplete archive
+    --exclude: string         # Leave out these topics; * matches any text; may be repeated
+    --exclude-config: string  # Neither copy nor compare these configs; * matches any text; may be repeated
+    --partition(-p): string   # Only copy these partitions, such as 0,2,4-7; may be repeated
+    --offset: string          # Position to start at: an offset, -N for the last N of each partition, a TIME such as -1h, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not copied [default: the current end]
+    --tail: string            # Only copy the last N records of all partitions together, by timestamp
+    --where: string           # Only copy records that match, such as `key == "a" && value.amount > 10`
+    --group(-g): string       # Only copy the offsets of this group; may be repeated [default: all groups, but none within one cluster]
+    --all-groups              # Copy the offsets of all groups, also within one cluster
+    --no-groups               # Copy no offsets of groups
+    --no-schemas              # Copy no schemas, and leave the schema ids in the records as they are
+    --list                    # Check the archive and list its topics, without a cluster
+    --verify                  # Compare both sides afterwards, and exit with 3 if something is lost; with --dry-run, only compare
+    --strict                  # Also exit with 3 for differences without a loss, as before a cut-over
+    --rate: string            # Maximum rate of reading per second: 100 for records, 1MiB for bytes
+    --progress-dir: path      # Directory of the cache with which a copy continues quickly [default: ~/.local/state/kr/copies]
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr copy output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Topic names; `-` reads them from standard input
+  ]
+
   # Show the partition that a record key belongs to
   export extern "kr key" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -5344,230 +5782,6 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...keys: string           # Keys
-  ]
-
-  def "nu-complete kr tui theme" [] {
-    [ "dark" "light" "high-contrast" "deuteranopia" "tritanopia" "mono" ]
-  }
-
-  # Open a live view of the cluster: leaders, ISRs, epochs, consumer lag
-  export extern "kr tui" [
-    --theme: string@"nu-complete kr tui theme" # Color theme [default: dark, or mono on terminals without colors]
-    --ascii                   # Use ASCII characters only
-    --no-mouse                # Disable mouse support
-    --read-only               # Refuse all changes, even if the context allows them
-    --no-record               # Do not record this session
-    --migration: path         # Show the cluster and the progress of a migration, from the folder of `kr migrate prepare`
-    --replay: path            # Replay a recording (.krs); press w on the screen to see where they are stored
-    --at: string              # Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)
-    --speed: string           # Replay speed, as a multiple of the original
-    --export: path            # Export the page at that moment to a .svg, .html, .txt, .csv or .json file
-    --size: string            # Size of the exported page, such as 120x40 [default: as recorded]
-    --press: string           # Keys to press before the export, such as "5 down enter" [default: the recorded page]
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr pulse output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "prometheus" ]
-  }
-
-  # Print a summary of the health of the cluster
-  export extern "kr pulse" [
-    --listen: string          # Serve /metrics for Prometheus until interrupted; a bare port binds to 127.0.0.1
-    --output(-o): string@"nu-complete kr pulse output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr doctor fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr doctor output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "prometheus" ]
-  }
-
-  # Find problems in the cluster and suggest fixes
-  export extern "kr doctor" [
-    --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity
-    --only: string            # Only run these checks
-    --all                     # List every finding, instead of each cause once
-    --list                    # List the checks without running them
-    --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr explain output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Explain the problems of a partition, topic, group or broker
-  export extern "kr explain" [
-    --output(-o): string@"nu-complete kr explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name?: string             # Partition (orders-0), topic, group, connector or node id [default: the whole cluster]
-  ]
-
-  def "nu-complete kr watch kinds" [] {
-    [ "leader" "isr-" "isr+" "replicas" "fence" "unfence" "broker" "controller" "voters" "topic" "config" "group" "blind" ]
-  }
-
-  def "nu-complete kr watch form" [] {
-    [ "lines" "jsonl" ]
-  }
-
-  # Print cluster events as they happen
-  export extern "kr watch" [
-    --kind: string@"nu-complete kr watch kinds" # Only these kinds of events, separated by commas
-    --topic: string           # Only events of this topic; may be repeated
-    --partition(-p): string   # Only events of this partition of the topic
-    --broker: string          # Only events about this broker, its leaders and its ISR memberships
-    --since-start             # Start with past events, as far back as the metadata log goes
-    --poll                    # Poll the cluster instead of following the metadata log
-    --all                     # Print every event instead of summarizing similar ones
-    --for: string             # Stop after this time
-    --limit(-n): string       # Stop after this many events
-    --output(-o): string@"nu-complete kr watch form" # Output format
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr diff section" [] {
-    [ "topics" "configs" "acls" "quotas" "users" "groups" "features" ]
-  }
-
-  def "nu-complete kr diff output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Compare a cluster with a cluster file, or two clusters
-  export extern "kr diff" [
-    --section: string@"nu-complete kr diff section" # Only compare this part [default: everything that both clusters support]
-    --include-internal        # Include Kafka's internal topics
-    --output(-o): string@"nu-complete kr diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    left: string              # Cluster file or folder (- is standard input), or the first of two clusters: a context, or HOST:PORT of a broker
-    ...others: string         # Second cluster, or more files
   ]
 
   def "nu-complete kr decode value_type" [] {
@@ -5657,6 +5871,233 @@ module completions {
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr perf output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr tui theme" [] {
+    [ "dark" "light" "high-contrast" "deuteranopia" "tritanopia" "mono" ]
+  }
+
+  # Open a live view of leaders, ISRs, epochs and consumer lag
+  export extern "kr tui" [
+    --theme: string@"nu-complete kr tui theme" # Color theme [default: dark, or mono on terminals without colors]
+    --ascii                   # Use ASCII characters only
+    --no-mouse                # Disable mouse support
+    --read-only               # Refuse all changes, even if the context allows them
+    --no-record               # Do not record this session
+    --migration: path         # Show the cluster and the progress of a migration, from the folder of `kr migrate prepare`
+    --replay: path            # Replay a recording (.krs); press w on the screen to see where they are stored
+    --at: string              # Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)
+    --speed: string           # Replay speed, as a multiple of the original
+    --export: path            # Export the page at that moment to a .svg, .html, .txt, .csv or .json file
+    --size: string            # Size of the exported page, such as 120x40 [default: as recorded]
+    --press: string           # Keys to press before the export, such as "5 down enter" [default: the recorded page]
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr doctor fail_on" [] {
+    [ "alarm" "info" "warning" "error" "blocker" ]
+  }
+
+  def "nu-complete kr doctor output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "prometheus" ]
+  }
+
+  # Check the whole cluster for problems, and suggest fixes
+  export extern "kr doctor" [
+    --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity, or if there is an alarm
+    --only: string            # Only run these checks
+    --all                     # List every finding, instead of each cause once
+    --list                    # List the checks without running them
+    --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr explain fail_on" [] {
+    [ "alarm" ]
+  }
+
+  def "nu-complete kr explain output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Explain the problems of one topic, partition, group or broker
+  export extern "kr explain" [
+    --fail-on: string@"nu-complete kr explain fail_on" # Exit with code 3 only for an alarm, and for every alarm
+    --output(-o): string@"nu-complete kr explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name?: string             # Partition (orders-0), topic, group, connector or node id [default: the whole cluster]
+  ]
+
+  def "nu-complete kr pulse fail_on" [] {
+    [ "alarm" ]
+  }
+
+  def "nu-complete kr pulse output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "prometheus" ]
+  }
+
+  # Print the key figures of the cluster, or serve them as metrics
+  export extern "kr pulse" [
+    --listen: string          # Serve /metrics for Prometheus until interrupted; a bare port binds to 127.0.0.1
+    --fail-on: string@"nu-complete kr pulse fail_on" # Exit with code 3 only for an alarm, and for every alarm
+    --output(-o): string@"nu-complete kr pulse output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr watch kinds" [] {
+    [ "leader" "isr-" "isr+" "replicas" "fence" "unfence" "broker" "controller" "voters" "topic" "config" "group" "blind" ]
+  }
+
+  def "nu-complete kr watch form" [] {
+    [ "lines" "jsonl" ]
+  }
+
+  # Print cluster events as they happen
+  export extern "kr watch" [
+    --kind: string@"nu-complete kr watch kinds" # Only these kinds of events, separated by commas
+    --topic: string           # Only events of this topic; may be repeated
+    --partition(-p): string   # Only events of this partition of the topic
+    --broker: string          # Only events about this broker, its leaders and its ISR memberships
+    --since-start             # Start with past events, as far back as the metadata log goes
+    --poll                    # Poll the cluster instead of following the metadata log
+    --all                     # Print every event instead of summarizing similar ones
+    --for: string             # Stop after this time
+    --limit(-n): string       # Stop after this many events
+    --output(-o): string@"nu-complete kr watch form" # Output format
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr wait output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Wait until a condition is true
+  export extern "kr wait" [
+    --for: string             # Condition to wait for; if repeated, all must be true
+    --interval: string        # Time between two checks
+    --output(-o): string@"nu-complete kr wait output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -5898,7 +6339,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # List brokers, including fenced ones
+  # List brokers, including those that are down
   export extern "kr broker list" [
     --fenced                  # Only show fenced brokers
     --output(-o): string@"nu-complete kr broker list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -6539,7 +6980,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Show the leader, voters and observers with their lag
+  # Show the active controller, voters and observers with their lag
   export extern "kr quorum status" [
     --output(-o): string@"nu-complete kr quorum status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -10479,39 +10920,6 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
-  def "nu-complete kr wait output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Wait until a condition is true
-  export extern "kr wait" [
-    --for: string             # Condition to wait for; if repeated, all must be true
-    --interval: string        # Time between two checks
-    --output(-o): string@"nu-complete kr wait output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
   def "nu-complete kr export sections" [] {
     [ "topics" "acls" "quotas" "users" ]
   }
@@ -10546,6 +10954,46 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr diff section" [] {
+    [ "topics" "configs" "acls" "quotas" "users" "groups" "features" ]
+  }
+
+  def "nu-complete kr diff output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Compare a cluster with a cluster file, or two clusters
+  export extern "kr diff" [
+    --section: string@"nu-complete kr diff section" # Only compare this part [default: everything that both clusters support]
+    --include-internal        # Include Kafka's internal topics
+    --output(-o): string@"nu-complete kr diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    left: string              # Cluster file or folder (- is standard input), or the first of two clusters: a context, or HOST:PORT of a broker
+    ...others: string         # Second cluster, or more files
   ]
 
   def "nu-complete kr apply sections" [] {
@@ -10627,8 +11075,21 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
-  # Undo a change from the journal
+  def "nu-complete kr undo output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Undo the last change, or another one from the journal
   export extern "kr undo" [
+    --unsafe                  # Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
+    --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr undo output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -10647,6 +11108,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
+    id?: string               # Id of the change or its first characters, or `last` [default: the last change, after confirmation]
   ]
 
   def "nu-complete kr undo list output" [] {
@@ -10718,7 +11180,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Undo a change
+  # Same as `kr undo`
   export extern "kr undo apply" [
     --unsafe                  # Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
@@ -10746,440 +11208,8 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    id: string                # Id of the change or its first characters, or `last`
-  ]
-
-  # Manage contexts: named clusters with their settings
-  export extern "kr context" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr context list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List contexts
-  export extern "kr context list" [
-    --output(-o): string@"nu-complete kr context list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  # Select the current context
-  export extern "kr context use" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name: string              # Name of the context
-  ]
-
-  def "nu-complete kr context current output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Print the name of the current context
-  export extern "kr context current" [
-    --output(-o): string@"nu-complete kr context current output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr context show output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the settings of a context
-  export extern "kr context show" [
-    --output(-o): string@"nu-complete kr context show output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name?: string             # Name of the context [default: the current one]
-  ]
-
-  def "nu-complete kr context add read_only" [] {
-    [ "true" "false" ]
-  }
-
-  def "nu-complete kr context add confirm" [] {
-    [ "ask" "type-name" ]
-  }
-
-  def "nu-complete kr context add tui_deletes" [] {
-    [ "true" "false" ]
-  }
-
-  def "nu-complete kr context add color" [] {
-    [ "red" "yellow" "green" "blue" "magenta" "cyan" ]
-  }
-
-  def "nu-complete kr context add expect_denied" [] {
-    [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
-  }
-
-  # Add a context
-  export extern "kr context add" [
-    --read-only: string@"nu-complete kr context add read_only" # Refuse all changes to this cluster; --read-only=false allows them again
-    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
-    --confirm: string@"nu-complete kr context add confirm" # Confirm changes with yes, or by typing the name of the target
-    --max-blast: string       # Maximum number of targets that one command may change
-    --tui-deletes: string@"nu-complete kr context add tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
-    --expect-cluster-id: string # Refuse changes if the brokers belong to a cluster with another id
-    --color: string@"nu-complete kr context add color" # Color of the context in prompts and in `kr tui`
-    --ask-password            # Ask for the SASL password and store it in a file
-    --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
-    --ignore-group: string    # Report no problems of these groups; * stands for any text
-    --ignore-topic: string    # Report no problems of these topics; * stands for any text
-    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
-    --expect-denied: string@"nu-complete kr context add expect_denied" # Do not fail the diagnosis if the cluster denies this data
-    --use                     # Make it the current context
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name: string              # Name of the new context
-  ]
-
-  def "nu-complete kr context edit read_only" [] {
-    [ "true" "false" ]
-  }
-
-  def "nu-complete kr context edit confirm" [] {
-    [ "ask" "type-name" ]
-  }
-
-  def "nu-complete kr context edit tui_deletes" [] {
-    [ "true" "false" ]
-  }
-
-  def "nu-complete kr context edit color" [] {
-    [ "red" "yellow" "green" "blue" "magenta" "cyan" ]
-  }
-
-  def "nu-complete kr context edit expect_denied" [] {
-    [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
-  }
-
-  # Change a context with options, or in an editor
-  export extern "kr context edit" [
-    --read-only: string@"nu-complete kr context edit read_only" # Refuse all changes to this cluster; --read-only=false allows them again
-    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
-    --confirm: string@"nu-complete kr context edit confirm" # Confirm changes with yes, or by typing the name of the target
-    --max-blast: string       # Maximum number of targets that one command may change
-    --tui-deletes: string@"nu-complete kr context edit tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
-    --expect-cluster-id: string # Refuse changes if the brokers belong to a cluster with another id
-    --color: string@"nu-complete kr context edit color" # Color of the context in prompts and in `kr tui`
-    --ask-password            # Ask for the SASL password and store it in a file
-    --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
-    --ignore-group: string    # Report no problems of these groups; * stands for any text
-    --ignore-topic: string    # Report no problems of these topics; * stands for any text
-    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
-    --expect-denied: string@"nu-complete kr context edit expect_denied" # Do not fail the diagnosis if the cluster denies this data
-    --unset: string           # Remove a property or key, such as sasl.username, protected or color
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name: string              # Name of the context
-  ]
-
-  # Remove a context
-  export extern "kr context remove" [
-    --yes(-y)                 # Do not ask for confirmation
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Names of the contexts
-  ]
-
-  # Rename a context
-  export extern "kr context rename" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    from: string              # Current name
-    to: string                # New name
-  ]
-
-  def "nu-complete kr context import format" [] {
-    [ "java" "librdkafka" "kcat" "kafkactl" "rpk" "kcl" "kaf" ]
-  }
-
-  def "nu-complete kr context import output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Import contexts from a file of another client or tool
-  export extern "kr context import" [
-    --name: string            # Name of the new context, if the file describes one cluster [default: the name in the file, or the file name]
-    --secrets-to: path        # Copy each secret to a file in this directory, instead of referring to FILE
-    --replace                 # Overwrite existing contexts
-    --use                     # Also make the file's current context the current one here
-    --dry-run                 # Show what would be added, without adding anything
-    --output(-o): string@"nu-complete kr context import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    format: string@"nu-complete kr context import format" # Client or tool that the file belongs to
-    file: path                # File to import
-  ]
-
-  def "nu-complete kr context export format" [] {
-    [ "java" "librdkafka" ]
-  }
-
-  # Export a context to a file of another client
-  export extern "kr context export" [
-    --as: string@"nu-complete kr context export format" # Client that the file is for
-    --out: path               # File to write, including secrets, readable only by you [default: standard output, without secrets]
-    --replace                 # Overwrite FILE if it exists
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name?: string             # Name of the context [default: the current one]
-  ]
-
-  def "nu-complete kr context doctor output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Test a connection step by step: DNS, TCP, TLS, SASL, Kafka
-  export extern "kr context doctor" [
-    --output(-o): string@"nu-complete kr context doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name?: string             # Name of the context [default: the current one]
-  ]
-
-  # Accept the .kr.toml file of this project
-  export extern "kr context trust" [
-    --yes(-y)                 # Do not ask for confirmation
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
+    --help(-h)                # Print help
+    id?: string               # Id of the change or its first characters, or `last` [default: the last change, after confirmation]
   ]
 
   def "nu-complete kr completion shell" [] {
