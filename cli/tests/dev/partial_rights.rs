@@ -155,7 +155,9 @@ fn remove_times(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(remove_times),
         Value::Object(fields) => {
-            fields.retain(|name, _| !name.ends_with("_ms"));
+            // A rate covers the time from the first record until now.
+            let is_rate = |name: &str| ["rate_seconds", "offsets_per_second"].contains(&name);
+            fields.retain(|name, _| !name.ends_with("_ms") && !is_rate(name));
             fields.values_mut().for_each(remove_times);
         }
         _ => {}

@@ -149,7 +149,7 @@ class Nights(unittest.TestCase):
         clusters[1].cluster_id = "S3ItSW50ZXJvcC1PdGhlcg"
         brokers = ",".join(self.enterContext(cluster).bootstrap for cluster in clusters)
 
-        test = ["cargo", "test", "--workspace", "--locked", "--test", "dev", "copy::nights"]
+        test = ["cargo", "test", "--workspace", "--locked", "--test", "dev", "copy::nights::night_exits"]
         variables = os.environ | {"KR_TEST_BROKERS": brokers, "KR_TEST_NIGHTS": "24"}
         done = subprocess.run(test, cwd=Path(__file__).parent, env=variables, capture_output=True, text=True, check=False)
         self.assertIn("1 passed", done.stdout, done.stdout + done.stderr)
