@@ -1,0 +1,52 @@
+//! Notices a log directory that has disappeared. A node would format it again, and start without its records.
+//!
+//! A node formats its own directories, so a missing one may also be new. The cluster therefore keeps an empty file in
+//! `formatted/` for each directory that a node has used. Whatever deletes a directory on purpose deletes that file first.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::cluster_dir::ClusterDir;
+use crate::error::UpError;
+use crate::state_file::State;
+
+/// Directory of the markers, beside the log directories.
+const FORMATTED: &str = "formatted";
+
+/// Refuses a cluster that lacks a log directory which one of its nodes has used.
+///
+/// # Errors
+/// Fails with [`UpError::MissingLogDirs`].
+pub fn check_log_dirs(cluster_dir: &ClusterDir, state: &State) -> Result<(), UpError> {
+    let names = state.nodes.iter().flat_map(|node| node.log_dir_names(state.log_dirs));
+    check(names.map(|name| cluster_dir.dir().join(name)))
+}
+
+/// Like [`check_log_dirs`], for these log directories.
+pub(crate) fn check(log_dirs: impl IntoIterator<Item = PathBuf>) -> Result<(), UpError> {
+    // A directory that cannot be examined is a failed disk, which the node handles.
+    let is_missing = |dir: &PathBuf| matches!(dir.try_exists(), Ok(false)) && marker(dir).exists();
+    let paths: Vec<PathBuf> = log_dirs.into_iter().filter(is_missing).collect();
+    if paths.is_empty() { Ok(()) } else { Err(UpError::MissingLogDirs { paths }) }
+}
+
+/// Records that a node uses a log directory.
+pub(crate) fn remember(log_dir: &Path) {
+    let marker = marker(log_dir);
+    // A node must start on a full disk too, and its next start tries again.
+    let _ = fs::create_dir(log_dir.with_file_name(FORMATTED));
+    let _ = fs::write(marker, []);
+}
+
+/// Allows a log directory to be missing.
+pub(crate) fn forget(log_dir: &Path) -> io::Result<()> {
+    match fs::remove_file(marker(log_dir)) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => Ok(()),
+    }
+}
+
+fn marker(log_dir: &Path) -> PathBuf {
+    log_dir.with_file_name(FORMATTED).join(log_dir.file_name().unwrap_or_default())
+}
