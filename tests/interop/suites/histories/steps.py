@@ -1,20 +1,24 @@
-"""Steps of a history, their text form, and their generator.
+"""Steps of a history, and their text form.
 
 There are few names, so that each is reused often. Every sequence of steps is valid, which lets the shrinker remove any of them.
 """
 
-import random
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum, auto
+from typing import TypeVar
+
+from .traits import Trait
 
 COMPACTED_TOPIC = "prices"
 TOPICS = ("orders", "events", COMPACTED_TOPIC)
 GROUPS = ("billing", "audit")
-NODES = (1, 2, 3)
+
+Option = TypeVar("Option")
 
 
 class Action(StrEnum):
-    """Each action is a method of `Runner`."""
+    """Each action is a function in the package `actions`."""
 
     WRITE = auto()
     COMMIT_TRANSACTION = auto()
@@ -36,11 +40,30 @@ class Action(StrEnum):
     SAVE = auto()
     RESTORE = auto()
 
-
-# The other actions have the weight 1.
-WEIGHTS = {Action.WRITE: 7, Action.RECREATE_TOPIC: 4, Action.AGE: 3, Action.TRIM: 3, Action.COMMIT_OFFSET: 2, Action.CRASH: 2}
-# Most faults need several steps on one topic.
-TOPIC_WEIGHTS = (4, 1, 2)
+    WRITE_TOMBSTONES = auto()
+    CHANGE_POLICY = auto()
+    COMPACT = auto()
+    PURGE = auto()
+    BEGIN_TRANSACTION = auto()
+    END_TRANSACTION = auto()
+    TIME_OUT_TRANSACTION = auto()
+    EXPIRE_OFFSETS = auto()
+    SHARE_JOBS = auto()
+    MOVE = auto()
+    CANCEL_MOVE = auto()
+    ELECT_UNCLEAN = auto()
+    FAIL_LOG_DIR = auto()
+    REPLACE_DISK = auto()
+    CHANGE_BROKERS = auto()
+    CHANGE_VOTERS = auto()
+    UPGRADE = auto()
+    SET_FEATURE = auto()
+    CRASH_IN_WRITE = auto()
+    SET_ACL = auto()
+    SET_USER = auto()
+    SET_QUOTA = auto()
+    SET_BROKER_CONFIG = auto()
+    REGISTER_SCHEMA = auto()
 
 
 @dataclass(frozen=True)
@@ -58,19 +81,24 @@ class Step:
         action, topic, choice = text.split(":")
         return cls(Action(action), topic, int(choice))
 
-    @property
-    def node(self) -> int:
-        return NODES[self.choice % len(NODES)]
+    def pick(self, options: Iterable[Option]) -> Option:
+        """Returns the option that the step selects. For several independent choices, pass their product."""
+        listed = list(options)
+        return listed[self.choice % len(listed)]
 
     @property
     def group(self) -> str:
-        return GROUPS[self.choice % len(GROUPS)]
+        return self.pick(GROUPS)
 
 
-def generate(seed: int, length: int) -> list[Step]:
-    """Returns the history of a seed. It ends with a new process, which must find everything on the disk."""
-    chance = random.Random(seed)
-    actions = chance.choices(list(Action), [WEIGHTS.get(action, 1) for action in Action], k=length - 1)
-    actions.append(chance.choice([Action.RESTART, Action.CRASH]))
-    topics = chance.choices(TOPICS, TOPIC_WEIGHTS, k=length)
-    return [Step(action, topic, chance.randrange(12)) for action, topic in zip(actions, topics)]
+@dataclass(frozen=True)
+class History:
+    traits: list[Trait]
+    steps: list[Step]
+
+    def words(self) -> list[str]:
+        return [*map(str, self.traits), *map(str, self.steps)]
+
+    @classmethod
+    def from_words(cls, words: list[str]) -> "History":
+        return cls([Trait(word) for word in words if ":" not in word], [Step.from_text(word) for word in words if ":" in word])
