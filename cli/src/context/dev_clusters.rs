@@ -6,7 +6,8 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::PathBuf;
 
 use kr_devcluster::{
-    Cluster, ClusterDir, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, Up, UpError, is_valid_name, up,
+    Cluster, ClusterDir, DeletedCluster, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, Up, UpError, is_valid_name,
+    up,
 };
 use kr_ops::error::Kind;
 
@@ -74,10 +75,12 @@ pub fn supervisor(context: &Context, name: &str) -> Option<Remote> {
     cluster_directory(context, name).ok().map(|cluster_dir| Remote::new(cluster_dir.control_socket()))
 }
 
-/// Removes ephemeral clusters whose process was killed, and their contexts.
-pub async fn remove_leftovers(context: &Context) -> Result<(), CliError> {
+/// Removes ephemeral clusters whose process was killed, and their contexts. Names each one.
+pub async fn remove_leftovers(context: &mut Context) -> Result<(), CliError> {
     let own_run = context.environment.var(RUN_VARIABLE);
-    for name in kr_devcluster::remove_leftovers(&root(context)?, own_run).await {
+    let removed = kr_devcluster::remove_leftovers(&root(context)?, own_run).await;
+    for DeletedCluster { name, .. } in removed {
+        context.note(&format!("deleted the ephemeral cluster \"{name}\", whose process had ended"));
         // This fails only if the configuration is invalid, and then no context was created either.
         let _ = forget_dev_context(&context.environment, context.global.config.as_deref(), &name);
     }
@@ -89,7 +92,7 @@ pub fn up_error(error: UpError) -> CliError {
     let kind = match &error {
         // Without --fresh, the cluster itself refuses such a topic.
         UpError::Plan(kr_devcluster::PlanError::Topic { .. }) => Kind::Failed,
-        UpError::Plan(_) => Kind::Usage,
+        UpError::Plan(_) | UpError::Ambiguous { .. } => Kind::Usage,
         UpError::NotReady { .. } | UpError::NoQuorum { .. } => Kind::Condition,
         _ => Kind::Failed,
     };
@@ -109,14 +112,16 @@ pub const NAME_SUFFIX: &str = "-2";
 
 /// Starts a cluster for this process under an unused name. The caller ends it with [`Cluster::crash`];
 /// if the process is killed before, the next one deletes the data.
-pub async fn start_temporary(spec: Spec, context: &Context) -> Result<Cluster, CliError> {
+pub async fn start_temporary(spec: Spec, context: &mut Context) -> Result<Cluster, CliError> {
     remove_leftovers(context).await?;
     let root = root(context)?;
     let mut spec = Spec { name: temporary_name(), port: spec.port.or(Some(0)), ephemeral: true, ..spec };
     loop {
         match up(&root, &spec).await {
             Ok(Up::Started(cluster)) => return Ok(cluster),
-            Ok(Up::Running(_)) | Err(UpError::Running(_)) => spec.name.push_str(NAME_SUFFIX),
+            Ok(Up::Running(_)) | Err(UpError::Running(_) | UpError::KeepsData { .. }) => {
+                spec.name.push_str(NAME_SUFFIX)
+            }
             Err(error) => return Err(up_error(error)),
         }
     }

@@ -5,6 +5,7 @@ mod cluster_file;
 mod container;
 mod contents;
 mod copy;
+mod deletions;
 mod denials;
 mod diagnosis;
 mod documents;

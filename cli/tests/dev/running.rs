@@ -16,7 +16,6 @@ fn options_that_require_a_restart_are_rejected() {
         for (option, refused) in [
             ("--fresh", "cannot apply --fresh: cluster \"dev\" is running\n"),
             ("-n5", "cannot apply --nodes 5: cluster \"dev\" is running with 1 broker\n"),
-            ("--ephemeral", "cannot apply --ephemeral: "),
             ("--set=num.partitions=3", "cannot apply --set num.partitions=3: "),
         ] {
             let (code, message) = user.fails(&[&["dev", "up", option], options].concat());

@@ -14,6 +14,7 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use crate::cluster::Cluster;
 use crate::cluster_dir::{ClusterDir, ClusterLock};
+use crate::deletion::{DeletedCluster, Deletion, DeletionProof, Naming, delete, discard_staging, vacate};
 use crate::error::UpError;
 use crate::handover::copy_security;
 use crate::nodes::host::{Host, random_id};
@@ -55,6 +56,7 @@ pub struct AdoptedNodes {
 pub struct Adoption {
     cluster_dir: ClusterDir,
     lock: ClusterLock,
+    proof: DeletionProof,
     state: State,
     /// Nodes with their ports, which stay reserved while the directories are filled.
     hosts: Vec<Host>,
@@ -68,7 +70,9 @@ impl Adoption {
     /// # Errors
     /// Fails if the cluster exists or runs, the options are invalid, or a port is taken.
     pub async fn begin(root: &Path, spec: &Spec, adopted: &AdoptedNodes) -> Result<Self, UpError> {
-        let (mut adoption, earlier) = Self::lock(root, spec).await?;
+        let origins = origins(root, &spec.name, &adopted.cluster_id);
+        let naming = spec.fresh.clone().map(|naming| naming.with_candidates(origins));
+        let (mut adoption, earlier) = Self::lock(root, spec, naming.as_ref()).await?;
         let earlier = earlier.filter(|earlier| {
             earlier.cluster_id == adopted.cluster_id
                 && (spec.secure.is_none() || spec.secure == earlier.secure)
@@ -91,28 +95,39 @@ impl Adoption {
         saved: &State,
         saved_dir: &Path,
     ) -> Result<Self, UpError> {
-        let (mut adoption, earlier) = Self::lock(root, spec).await?;
+        let (mut adoption, earlier) = Self::lock(root, spec, spec.fresh.as_ref()).await?;
         let plan = plan_copy(spec, saved, earlier.as_ref())?;
         adoption.reserve(plan, &ports_of_other_clusters(root, &spec.name)).await?;
         copy_security(saved, saved_dir, &adoption.cluster_dir.staging())?;
         Ok(adoption)
     }
 
-    /// Returns an adoption without nodes, and the state of the cluster that it replaces.
-    async fn lock(root: &Path, spec: &Spec) -> Result<(Self, Option<State>), UpError> {
+    /// Returns an adoption without nodes, and the state of the cluster that it replaces, if that can be read. Without
+    /// `naming`, it replaces none.
+    async fn lock(
+        root: &Path,
+        spec: &Spec,
+        naming: Option<&Naming>,
+    ) -> Result<(Self, Option<State>), UpError> {
         plan::check(spec)?;
         let cluster_dir = ClusterDir::of(root, &spec.name);
-        let name = || spec.name.clone();
-        if cluster_dir.holds_state() && !spec.fresh {
-            return Err(UpError::Exists { name: name() });
+        // These refusals come before any advice to stop the cluster.
+        if cluster_dir.holds_state() {
+            proof_for_existing(&cluster_dir, naming)?;
         }
-        let lock =
-            up::lock(&cluster_dir, &spec.name).await?.ok_or_else(|| UpError::InUse { name: name() })?;
+
+        let lock = up::lock(&cluster_dir, &spec.name).await?.ok_or_else(|| UpError::in_use(&cluster_dir))?;
+        let proof = if cluster_dir.holds_state() {
+            proof_for_existing(&cluster_dir, naming)
+        } else {
+            proof_for_new(&cluster_dir, &lock)
+        };
+        let proof = proof.inspect_err(|_| vacate(&cluster_dir, &lock))?;
+
         // From here on, a failure removes the directory of a new cluster.
-        let state = State::new(name(), String::new(), spec.profile.unwrap_or_default(), false);
-        let adoption = Self { cluster_dir, lock, state, hosts: Vec::new(), is_returning: false };
-        let earlier = adoption.earlier_state(spec)?;
-        Ok((adoption, earlier))
+        let earlier = cluster_dir.state().ok().flatten();
+        let state = State::new(spec.name.clone(), String::new(), spec.profile.unwrap_or_default(), false);
+        Ok((Self { cluster_dir, lock, proof, state, hosts: Vec::new(), is_returning: false }, earlier))
     }
 
     /// Reserves the ports of a plan, and creates an empty staging directory.
@@ -121,19 +136,6 @@ impl Adoption {
         self.state = State { nodes: self.hosts.iter().map(|host| host.node.clone()).collect(), ..plan.state };
         let staging = self.cluster_dir.staging();
         fs::create_dir(&staging).map_err(|source| UpError::disk("create", &staging, source))
-    }
-
-    /// Returns the state of the cluster that is replaced, if it can be read.
-    fn earlier_state(&self, spec: &Spec) -> Result<Option<State>, UpError> {
-        let dir = self.cluster_dir.dir();
-        if self.cluster_dir.holds_state() {
-            let exists = || UpError::Exists { name: spec.name.clone() };
-            return spec.fresh.then(|| self.cluster_dir.state().ok().flatten()).ok_or_else(exists);
-        }
-        match self.cluster_dir.holds_foreign_files().map_err(|source| UpError::disk("read", dir, source))? {
-            Some(name) => Err(UpError::Foreign { path: dir.to_owned(), why: format!("it contains {name}") }),
-            None => Ok(None),
-        }
     }
 
     /// Returns the directory that the cluster will have.
@@ -173,23 +175,24 @@ impl Adoption {
         Ok(secure::prepare(&ClusterDir::exported(&staging), &self.state)?.first_records)
     }
 
-    /// Replaces the earlier cluster by the new content. The cluster can then be started.
+    /// Replaces the earlier cluster by the new content. The cluster can then be started. Returns the earlier one.
     ///
     /// # Errors
     /// Fails if a directory cannot be moved, or the state cannot be written.
-    pub fn finish(self) -> Result<(), UpError> {
+    pub fn finish(self) -> Result<Option<DeletedCluster>, UpError> {
         self.replace_earlier()
     }
 
-    /// Like [`Adoption::finish`], and starts the nodes without releasing the lock or the ports in between.
+    /// Like [`Adoption::finish`], and starts the nodes without releasing the lock or the ports in between. Sets
+    /// `deleted` if it replaces a cluster, even if the start fails afterwards.
     ///
     /// # Errors
     /// Fails like [`Adoption::finish`] and [`crate::up`].
-    pub async fn start(mut self) -> Result<Cluster, UpError> {
+    pub async fn start(mut self, deleted: &mut Option<DeletedCluster>) -> Result<Cluster, UpError> {
         // A mistake in the settings must not cost the earlier cluster.
         let staged = secure::prepare(&ClusterDir::exported(&self.cluster_dir.staging()), &self.state)?;
         up::check_stores(&properties::listeners(&staged.properties)?)?;
-        self.replace_earlier()?;
+        *deleted = self.replace_earlier()?;
         let others = ports_of_other_clusters(self.cluster_dir.root(), &self.state.name);
         let hosts = std::mem::take(&mut self.hosts);
         let reserved = Reserved {
@@ -203,23 +206,39 @@ impl Adoption {
         up::start(self.cluster_dir.clone(), self.lock.clone(), reserved, &others, Instant::now()).await
     }
 
-    fn replace_earlier(&self) -> Result<(), UpError> {
-        let replaced = self
-            .state
-            .write(&self.cluster_dir.staging())
-            .and_then(|()| self.cluster_dir.replace_by_staging());
-        replaced.map_err(|source| UpError::disk("write", self.dir(), source))
+    fn replace_earlier(&self) -> Result<Option<DeletedCluster>, UpError> {
+        let staging = self.cluster_dir.staging();
+        self.state.write(&staging).map_err(|source| UpError::disk("write", self.dir(), source))?;
+        delete(&self.proof, &self.lock, Deletion::Replacement)
     }
 }
 
 impl Drop for Adoption {
     fn drop(&mut self) {
-        // The next holder of the lock removes what is left after an error.
-        let _ = fs::remove_dir_all(self.cluster_dir.staging());
-        if !self.cluster_dir.holds_state() {
-            self.cluster_dir.vacate();
-        }
+        discard_staging(&self.cluster_dir);
+        vacate(&self.cluster_dir, &self.lock);
     }
+}
+
+/// Returns the names of the local clusters that data with this cluster id comes from, unless `target` is one of them.
+fn origins(root: &Path, target: &str, cluster_id: &str) -> Vec<String> {
+    let has_id = |dir: &&ClusterDir| matches!(dir.state(), Ok(Some(state)) if state.cluster_id == cluster_id);
+    let names: Vec<String> = ClusterDir::all(root).iter().filter(has_id).map(ClusterDir::name).collect();
+    if names.iter().any(|name| name == target) { Vec::new() } else { names }
+}
+
+fn proof_for_existing(cluster_dir: &ClusterDir, naming: Option<&Naming>) -> Result<DeletionProof, UpError> {
+    let naming = naming.ok_or_else(|| UpError::Exists { name: cluster_dir.name() })?;
+    DeletionProof::from_naming(cluster_dir, naming)
+}
+
+fn proof_for_new(cluster_dir: &ClusterDir, lock: &ClusterLock) -> Result<DeletionProof, UpError> {
+    let dir = cluster_dir.dir();
+    let foreign = cluster_dir.holds_foreign_files().map_err(|source| UpError::disk("read", dir, source))?;
+    DeletionProof::from_unused(cluster_dir, lock).ok_or_else(|| {
+        let why = format!("it contains {}", foreign.as_deref().unwrap_or("other files"));
+        UpError::Foreign { path: dir.to_owned(), why }
+    })
 }
 
 /// Plans a cluster with the adopted nodes. `taken` are ports that it must avoid.
@@ -314,7 +333,7 @@ fn keep_port(earlier_port: u16, fallback: PortRule) -> PortRule {
 ///
 /// `earlier` is the cluster that it replaces. Its id is kept, and so are its ports unless `spec` has one.
 fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan, PlanError> {
-    let state = state_of_copy(saved, earlier);
+    let state = State { ephemeral: spec.ephemeral, ..state_of_copy(saved, earlier) };
 
     let any_port = Spec { port: Some(0), ..spec.clone() };
     let mut plan = plan::plan(&any_port, None, Some(&state), &BTreeSet::new(), String::new())?;
@@ -352,7 +371,6 @@ fn state_of_copy(saved: &State, earlier: Option<&State>) -> State {
         authority_of: (saved.secure.is_some() && authority_of != cluster_id).then_some(authority_of),
         cluster_id,
         is_copy: earlier.is_some_and(|earlier| earlier.is_copy),
-        ephemeral: false,
         token_port: earlier.and_then(|earlier| earlier.token_port),
         // A saved registry gets the earlier port, or 0, which lets the start choose one.
         registry_port: saved

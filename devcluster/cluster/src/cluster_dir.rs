@@ -18,10 +18,11 @@ use std::sync::Arc;
 
 use kr_client::file_lock::LockableFile;
 
+use crate::deletion;
 use crate::error::UpError;
 use crate::os::unix_socket;
 use crate::spec::is_valid_name;
-use crate::state_file::{self, NodeState, State, StateError};
+use crate::state_file::{self, State, StateError};
 
 /// Maximum number of attempts to create a directory that other processes delete meanwhile.
 const CREATE_ATTEMPTS: usize = 100;
@@ -29,14 +30,11 @@ const CREATE_ATTEMPTS: usize = 100;
 /// File in [`ClusterDir::logs`] that receives the standard error of a background process, usually panics.
 pub const PROCESS_LOG: &str = "process.log";
 
-const LOCK: &str = "lock";
-const LOGS: &str = "logs";
+pub(crate) const LOCK: &str = "lock";
+pub(crate) const LOGS: &str = "logs";
 pub(crate) const SECURITY: &str = "security";
-/// Names of the directory with the future content of a cluster: while it is filled, while the old content is deleted,
-/// and while its entries are moved. With their suffix, a leftover does not prevent a new cluster.
+/// Directory with the future content of a cluster. With its suffix, a leftover does not prevent a new cluster.
 const STAGING: &str = "import.tmp";
-const COMPLETE: &str = "complete.tmp";
-const MOVING: &str = "moving.tmp";
 const CONTROL: &str = "control.sock";
 /// Maximum length of a socket path. The operating system allows 108 bytes on Linux and 104 on macOS.
 const SOCKET_PATH_MAX: usize = 100;
@@ -165,7 +163,7 @@ impl ClusterDir {
                 if !lock.is_in_place() {
                     return Err(io::ErrorKind::NotFound.into());
                 }
-                self.finish_replacement()?;
+                deletion::finish_replacement(self)?;
                 Ok(Some(lock))
             }
             Err(fs::TryLockError::WouldBlock) => Ok(None),
@@ -176,35 +174,6 @@ impl ClusterDir {
     /// Returns the directory in which the holder of the lock prepares new content for this one.
     pub(crate) fn staging(&self) -> PathBuf {
         self.dir.join(STAGING)
-    }
-
-    /// Replaces the content by that of [`ClusterDir::staging`], which has a state file. If the process is killed, the
-    /// next holder of the lock finds either the old or the new content.
-    pub(crate) fn replace_by_staging(&self) -> io::Result<()> {
-        fs::rename(self.staging(), self.dir.join(COMPLETE))?;
-        self.finish_replacement()
-    }
-
-    fn finish_replacement(&self) -> io::Result<()> {
-        let complete = self.dir.join(COMPLETE);
-        let moving = self.dir.join(MOVING);
-        if complete.exists() {
-            self.wipe_except(&[COMPLETE, state_file::FILE_NAME])?;
-            fs::rename(complete, &moving)?;
-        }
-
-        if moving.exists() {
-            let mut names: Vec<_> =
-                fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
-            // Without the state file, the other entries would look like foreign files.
-            names.sort_by_key(|name| name != state_file::FILE_NAME);
-            names.iter().try_for_each(|name| fs::rename(moving.join(name), self.dir.join(name)))?;
-            fs::remove_dir(moving)?;
-        }
-
-        // Incomplete content only takes space.
-        let _ = fs::remove_dir_all(self.staging());
-        Ok(())
     }
 
     /// Returns true if a supervisor holds the lock.
@@ -236,73 +205,6 @@ impl ClusterDir {
         }
         Ok(None)
     }
-
-    /// Deletes everything except the lock, which the caller holds, and the file that a background process writes to.
-    pub fn wipe(&self) -> io::Result<()> {
-        self.wipe_except(&[])
-    }
-
-    /// Like [`ClusterDir::wipe`], but also keeps the entries with these names.
-    fn wipe_except(&self, kept: &[&str]) -> io::Result<()> {
-        remove_all_but(&self.dir, &[&[LOCK, LOGS], kept].concat())?;
-        remove_all_but(&self.logs(), &[PROCESS_LOG])?;
-        self.remove_control_socket();
-        Ok(())
-    }
-
-    /// Deletes the log directories of a node that is down. Each is renamed first, so a node never finds a part of one.
-    pub(crate) fn delete_node(&self, node: &NodeState, log_dirs: u32) -> Result<(), UpError> {
-        let trash = self.dir.join("deleted.tmp");
-        let _ = fs::remove_dir_all(&trash);
-        node.log_dir_names(log_dirs).iter().map(|name| self.dir.join(name)).try_for_each(|dir| {
-            match fs::rename(&dir, &trash).and_then(|()| fs::remove_dir_all(&trash)) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                    Err(UpError::disk("delete", &dir, error))
-                }
-                _ => Ok(()),
-            }
-        })
-    }
-
-    /// Deletes the files that [`ClusterDir::create`] and [`ClusterDir::lock`] created, and the directory if it has no
-    /// other content. Errors are ignored, because leftover files do no harm.
-    pub(crate) fn vacate(&self) {
-        if matches!(self.holds_foreign_files(), Ok(None)) {
-            let _ = self.remove();
-            return;
-        }
-        let log = self.logs().join(PROCESS_LOG);
-        if fs::metadata(&log).is_ok_and(|log| log.len() == 0) {
-            let _ = fs::remove_file(log);
-        }
-        let _ = fs::remove_dir(self.logs());
-        let _ = fs::remove_file(self.dir.join(LOCK));
-    }
-
-    /// Deletes the directory and its content.
-    pub fn remove(&self) -> io::Result<()> {
-        self.remove_control_socket();
-        match fs::remove_dir_all(&self.dir) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        }
-    }
-}
-
-/// Deletes the content of a directory except the names in `kept`.
-fn remove_all_but(dir: &Path, kept: &[&str]) -> io::Result<()> {
-    for entry in fs::read_dir(dir)? {
-        let entry = entry?;
-        if kept.iter().any(|kept| entry.file_name() == *kept) {
-            continue;
-        }
-        if entry.file_type()?.is_dir() {
-            fs::remove_dir_all(entry.path())?;
-        } else {
-            fs::remove_file(entry.path())?;
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]
@@ -330,7 +232,7 @@ mod tests {
         cluster_dir.create().expect("created");
         let old = cluster_dir.lock().expect("lockable").expect("free");
         assert!(old.is_in_place());
-        cluster_dir.remove().expect("removed");
+        fs::remove_dir_all(cluster_dir.dir()).expect("removed");
         assert!(!old.is_in_place());
         assert_eq!(cluster_dir.lock().expect_err("no directory").kind(), io::ErrorKind::NotFound);
         cluster_dir.create().expect("created");
@@ -381,28 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn vacate_removes_only_its_own_files() {
-        let root = tempfile::tempdir().expect("a directory");
-        let cluster_dir = ClusterDir::of(root.path(), "dev");
-        let occupy = || {
-            cluster_dir.create().expect("created");
-            drop((cluster_dir.process_log().expect("opened"), cluster_dir.lock().expect("lockable")));
-        };
-        occupy();
-        cluster_dir.vacate();
-        assert!(!cluster_dir.dir().exists());
-        fs::create_dir(cluster_dir.dir()).expect("created");
-        fs::write(cluster_dir.dir().join("notes.txt"), "mine").expect("written");
-        occupy();
-        cluster_dir.vacate();
-        let names = fs::read_dir(cluster_dir.dir())
-            .expect("it stays")
-            .map(|entry| entry.expect("a name").file_name());
-        assert_eq!(names.collect::<Vec<_>>(), ["notes.txt"]);
-    }
-
-    #[test]
-    fn foreign_files_are_found_and_wipe_keeps_the_lock() {
+    fn foreign_files_are_found() {
         let root = tempfile::tempdir().expect("a directory");
         let cluster_dir = ClusterDir::of(root.path(), "dev");
         cluster_dir.create().expect("created");
@@ -411,10 +292,6 @@ mod tests {
         fs::create_dir(cluster_dir.dir().join("node-1")).expect("created");
         fs::write(cluster_dir.logs().join("node-1.log"), "").expect("written");
         assert_eq!(cluster_dir.holds_foreign_files().expect("readable"), Some("node-1".to_owned()));
-        cluster_dir.wipe().expect("wiped");
-        assert_eq!(cluster_dir.holds_foreign_files().expect("readable"), None);
-        assert!(cluster_dir.is_running());
-        assert_eq!(fs::read_dir(cluster_dir.logs()).expect("it stays").count(), 0);
     }
 
     #[test]
@@ -431,7 +308,7 @@ mod tests {
                 }
                 creator.join().unwrap().unwrap();
             });
-            cluster_dir.remove().unwrap();
+            fs::remove_dir_all(cluster_dir.dir()).unwrap();
         }
     }
 }

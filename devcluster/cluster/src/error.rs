@@ -8,11 +8,15 @@ use rustix::io::Errno;
 
 use kr_text::duration::show_duration;
 
+use crate::cluster_dir::ClusterDir;
 use crate::os::open_files::TooFew;
 use crate::os::ports::PortError;
 use crate::plan::error::PlanError;
 use crate::plan::running::OptionRefused;
 use crate::readiness::LOST_DISKS;
+
+const OTHER_NAME_FOR_EPHEMERAL: &str =
+    "give the ephemeral cluster another --name, or use `kr dev run -- COMMAND`";
 
 /// Reason why a cluster cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -90,6 +94,30 @@ pub enum UpError {
         /// Name of the cluster.
         name: String,
     },
+    /// Like [`UpError::InUse`], for a cluster that would lose its data if it were stopped.
+    #[error("cluster \"{name}\" is running, and is deleted when it stops")]
+    EphemeralInUse {
+        /// Name of the cluster.
+        name: String,
+    },
+    /// A command would delete data, and the user may mean another cluster.
+    #[error("this command deletes data, and could mean cluster \"{}\"", names.join("\" or \""))]
+    Ambiguous {
+        /// Names of the clusters that the user may mean.
+        names: Vec<String>,
+    },
+    /// Another cluster has taken the name of the one that was to be deleted.
+    #[error("cluster \"{name}\" was created again in the meantime; nothing was deleted")]
+    Recreated {
+        /// Name of the cluster.
+        name: String,
+    },
+    /// An ephemeral cluster would take over the data of a stopped cluster.
+    #[error("cannot apply --ephemeral: cluster \"{name}\" exists and keeps its data")]
+    KeepsData {
+        /// Name of the cluster.
+        name: String,
+    },
     /// A node ended while the cluster was starting.
     #[error("node {node} {reason}")]
     NodeEnded {
@@ -153,6 +181,15 @@ impl UpError {
         Self::Disk { action, path: path.to_owned(), source }
     }
 
+    /// Returns the error for a cluster that runs, although its data is to be copied or replaced.
+    pub fn in_use(cluster_dir: &ClusterDir) -> Self {
+        let name = cluster_dir.name();
+        match cluster_dir.state() {
+            Ok(Some(state)) if state.ephemeral => Self::EphemeralInUse { name },
+            _ => Self::InUse { name },
+        }
+    }
+
     /// Advice for the user.
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
@@ -168,14 +205,7 @@ impl UpError {
             Self::Registry { .. } => {
                 "start the cluster with --no-schema-registry, and check the topic _schemas"
             }
-            Self::Running(OptionRefused { name, option, .. })
-                if ["--nodes ", "--controllers "].iter().any(|start| option.starts_with(start)) =>
-            {
-                return Some(format!("use `kr dev node add --name {name}` or `kr dev node remove`"));
-            }
-            Self::Running(OptionRefused { name, .. }) => {
-                return Some(format!("run `kr dev down --name {name}` first, or choose another --name"));
-            }
+            Self::Running(refused) => return Some(hint_for_running(refused)),
             Self::OpenFiles(error) => {
                 return Some(format!("raise the limit with `ulimit -n {}`", error.needed.max(1024)));
             }
@@ -193,8 +223,16 @@ impl UpError {
             Self::Busy { name } => return Some(format!("check it with `kr dev status --name {name}`")),
             Self::Exists { .. } => "choose another --name, or delete its data with --replace",
             Self::InUse { name } => return Some(format!("run `kr dev down --name {name}` first")),
+            Self::EphemeralInUse { .. } => {
+                "choose another --name, or keep its data with `kr dev snapshot save NAME`"
+            }
+            Self::Ambiguous { names } => {
+                return Some(format!("repeat with --name {}", names.join(" or --name ")));
+            }
+            Self::Recreated { .. } => "check it with `kr dev status`",
+            Self::KeepsData { .. } => OTHER_NAME_FOR_EPHEMERAL,
             Self::NoQuorum { reason, .. } if reason.ends_with(LOST_DISKS) => {
-                "the quorum cannot recover; restore a snapshot, or start again with --fresh"
+                "the quorum cannot recover; restore a snapshot, or delete all data with --fresh"
             }
             Self::NoQuorum { name, .. } => {
                 return Some(format!("undo the faults with `kr dev heal --name {name}`"));
@@ -210,6 +248,19 @@ impl UpError {
             Self::Topic { .. } => return None,
         };
         Some(hint.to_owned())
+    }
+}
+
+/// Returns advice for an option that does not fit a running cluster.
+fn hint_for_running(OptionRefused { name, option, is_ephemeral, .. }: &OptionRefused) -> String {
+    if ["--nodes ", "--controllers "].iter().any(|start| option.starts_with(start)) {
+        format!("use `kr dev node add --name {name}` or `kr dev node remove`")
+    } else if option == "--ephemeral" {
+        OTHER_NAME_FOR_EPHEMERAL.to_owned()
+    } else if *is_ephemeral {
+        format!("choose another --name, or delete this ephemeral cluster with `kr dev down --name {name}`")
+    } else {
+        format!("run `kr dev down --name {name}` first, or choose another --name")
     }
 }
 

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cluster_dir::ClusterDir;
+use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete};
 use crate::state_file::State;
 
 /// Environment variable with the [`run_id`]. `kr dev run` sets it for its command, so that all descendants of the
@@ -30,27 +31,31 @@ pub fn run_id(state: &State) -> String {
 }
 
 /// Deletes the directories of ephemeral clusters whose process was killed, and ends the processes that `kr dev run` had
-/// started for them. Returns the names of the clusters. Directories that cannot be deleted are left for the next call.
+/// started for them. Returns the clusters. Directories that cannot be deleted are left for the next call.
 ///
 /// `own_run` is the value of [`RUN_VARIABLE`] for this process. Processes of this run are not ended.
-pub async fn remove_leftovers(root: &Path, own_run: Option<&str>) -> Vec<String> {
+pub async fn remove_leftovers(root: &Path, own_run: Option<&str>) -> Vec<DeletedCluster> {
     let mut removed = Vec::new();
     for cluster_dir in ClusterDir::all_directories(root) {
         if !is_leftover(&cluster_dir) {
             continue;
         }
-        let Ok(Some(_lock)) = cluster_dir.lock() else { continue };
+        let Ok(Some(lock)) = cluster_dir.lock() else { continue };
         // Another process may have started a cluster here before this one got the lock.
-        if !is_leftover(&cluster_dir) {
-            continue;
-        }
-        if let Ok(Some(state)) = cluster_dir.state()
-            && own_run != Some(run_id(&state).as_str())
+        let Ok(state) = cluster_dir.state() else { continue };
+        let proof = match &state {
+            Some(state) => DeletionProof::from_ephemeral(&cluster_dir, state),
+            None => DeletionProof::from_unused(&cluster_dir, &lock),
+        };
+        let Some(proof) = proof else { continue };
+
+        if let Some(state) = &state
+            && own_run != Some(run_id(state).as_str())
         {
-            end_processes(&state).await;
+            end_processes(state).await;
         }
-        if cluster_dir.remove().is_ok() {
-            removed.push(cluster_dir.name());
+        if let Ok(deleted) = delete(&proof, &lock, Deletion::Directory) {
+            removed.extend(deleted);
         }
     }
     removed
@@ -199,7 +204,8 @@ mod tests {
         let dead = cluster_dir(root.path(), "run-2", true);
         let unborn = ClusterDir::of(root.path(), "run-3");
         unborn.create().expect("created");
-        assert_eq!(remove_leftovers(root.path(), None).await, ["run-2", "run-3"]);
+        let removed = remove_leftovers(root.path(), None).await;
+        assert_eq!(removed.into_iter().map(|cluster| cluster.name).collect::<Vec<_>>(), ["run-2"]);
         assert!(kept.dir().exists() && running.dir().exists());
         assert!(!dead.dir().exists() && !unborn.dir().exists());
         assert!(remove_leftovers(root.path(), None).await.is_empty());

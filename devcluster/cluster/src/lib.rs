@@ -7,13 +7,14 @@
 //!
 //! The folders follow the start of a cluster, and each one uses only those before it: `spec` (the options), `plan`, `os`
 //! (ports and limits), `secure`, `faults`, `traffic`, `nodes` (threads and their owner), `cluster` (the handle and its
-//! control socket) and `chaos`.
+//! control socket) and `chaos`. Only `deletion` removes data.
 
 mod address_map;
 mod adoption;
 mod chaos;
 mod cluster;
 mod cluster_dir;
+mod deletion;
 mod error;
 mod faults;
 mod handover;
@@ -47,6 +48,7 @@ pub use crate::cluster::fault_rules::{awaited_hits, is_served};
 pub use crate::cluster::freeze::FrozenCluster;
 pub use crate::cluster::{Cluster, End};
 pub use crate::cluster_dir::{ClusterDir, PROCESS_LOG};
+pub use crate::deletion::{DeletedCluster, DeletionProof, Naming};
 pub use crate::error::UpError;
 pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::faults::targets::{Partition, Target, TargetError};
@@ -82,4 +84,4 @@ pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView};
 pub use crate::traffic::TraceOptions;
 pub use crate::traffic::trace_stream::{Trace, TraceEvent};
-pub use crate::up::{Up, up};
+pub use crate::up::{Up, up, up_and_report};

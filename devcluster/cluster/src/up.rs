@@ -18,6 +18,7 @@ use tokio::sync::{broadcast, mpsc, watch};
 use crate::cluster::control::{self, Remote};
 use crate::cluster::{self, Cluster, End, Inner};
 use crate::cluster_dir::{ClusterDir, ClusterLock};
+use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete, vacate};
 use crate::error::UpError;
 use crate::logs::{self, REQUESTS_LOG};
 use crate::nodes::dispatcher::{COMMANDS, Dispatcher};
@@ -58,14 +59,28 @@ pub enum Up {
 /// # Errors
 /// Fails with an [`UpError`]. No node is running in this case.
 pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
+    up_and_report(root, spec, &mut None).await
+}
+
+/// Like [`up`]. Sets `deleted` if it deletes an earlier cluster, even if the start fails afterwards.
+///
+/// # Errors
+/// Fails like [`up`].
+pub async fn up_and_report(
+    root: &Path,
+    spec: &Spec,
+    deleted: &mut Option<DeletedCluster>,
+) -> Result<Up, UpError> {
     let started = Instant::now();
     plan::check(spec)?;
-    if spec.fresh {
+    let cluster_dir = ClusterDir::of(root, &spec.name);
+    if let Some(naming) = &spec.fresh {
+        // An ambiguous name is reported before any advice to stop the cluster.
+        DeletionProof::from_naming(&cluster_dir, naming)?;
         check_before_wiping(spec)?;
     }
 
     let seed = spec.metadata.as_deref().map(seed).transpose()?;
-    let cluster_dir = ClusterDir::of(root, &spec.name);
     let Some(lock) = lock(&cluster_dir, &spec.name).await? else {
         // If there is no state file, the other process is about to end.
         if let Ok(Some(state)) = cluster_dir.state() {
@@ -74,24 +89,27 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
         return Ok(Up::Running(Remote::new(cluster_dir.control_socket())));
     };
 
-    let observed = match existing_state(&cluster_dir, spec) {
-        Ok(observed) => observed,
+    let others = ports_of_other_clusters(root, &spec.name);
+    let (reserved, replaced) = match plan_and_reserve(spec, &cluster_dir, seed, &others).await {
+        Ok(prepared) => prepared,
         Err(error) => {
-            // Taking the lock has created files, which must not stay in a directory that is not a cluster's.
-            if !cluster_dir.holds_state() {
-                cluster_dir.vacate();
-            }
+            vacate(&cluster_dir, &lock);
             return Err(error);
         }
     };
+    // The earlier cluster is deleted as late as possible, so that it survives a wrong option or a taken port.
+    if let Some(proof) = replaced {
+        *deleted = delete(&proof, &lock, Deletion::Content)?;
+    }
 
-    let is_new = observed.is_none();
-    let inputs = StartInputs { seed, observed, started };
-    let outcome = plan_and_start(root, spec, &cluster_dir, lock.clone(), inputs).await;
-    if outcome.is_err() && is_new {
+    let created = DeletionProof::from_unused(&cluster_dir, &lock);
+    let outcome = start(cluster_dir, lock.clone(), reserved, &others, started).await;
+    if outcome.is_err()
+        && let Some(proof) = created
+    {
         // A new cluster that failed to start leaves no files behind. Errors are ignored, because leftover files do no
         // harm. The lock is still held, so no other process can start a cluster here in the meantime.
-        let _ = cluster_dir.remove();
+        let _ = delete(&proof, &lock, Deletion::Directory);
     }
     Ok(Up::Started(outcome?))
 }
@@ -143,35 +161,31 @@ fn seed(path: &Path) -> Result<Arc<Seed>, UpError> {
     Seed::read(&bytes).map(Arc::new).map_err(|error| unusable(error.to_string()))
 }
 
-/// Inputs that are collected before a cluster is planned.
-struct StartInputs {
-    seed: Option<Arc<Seed>>,
-    observed: Option<State>,
-    started: Instant,
-}
-
-/// Plans the cluster and starts it.
-async fn plan_and_start(
-    root: &Path,
+/// Plans the cluster and reserves its ports. Also returns the proof for an earlier cluster that must be deleted first.
+async fn plan_and_reserve(
     spec: &Spec,
     cluster_dir: &ClusterDir,
-    lock: ClusterLock,
-    StartInputs { seed, observed, started }: StartInputs,
-) -> Result<Cluster, UpError> {
-    let others = ports_of_other_clusters(root, &spec.name);
+    seed: Option<Arc<Seed>>,
+    others: &BTreeMap<u16, String>,
+) -> Result<(Reserved, Option<DeletionProof>), UpError> {
+    let replaced = replaced_cluster(cluster_dir, spec)?;
+    let observed = if replaced.is_some() { None } else { existing_state(cluster_dir, spec)? };
+
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
     let mut plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
     open_files::raise(plan.nodes.len())?;
-    for planned in &plan.nodes {
-        check_identity(cluster_dir, &plan.state, planned, &RealDisk::default())?;
+    if replaced.is_none() {
+        for planned in &plan.nodes {
+            check_identity(cluster_dir, &plan.state, planned, &RealDisk::default())?;
+        }
     }
 
-    let hosts = match (reserve_ports_with_retry(&plan, &others).await, &observed) {
+    let hosts = match (reserve_ports_with_retry(&plan, others).await, &observed) {
         // With `--port 0`, a cluster keeps its ports as long as they are free.
         (Err(UpError::Port(PortError::Taken { .. })), Some(observed)) if spec.port == Some(0) => {
             plan::move_ports(&mut plan.nodes, spec, observed)?;
-            reserve_ports_with_retry(&plan, &others).await?
+            reserve_ports_with_retry(&plan, others).await?
         }
         (hosts, _) => hosts?,
     };
@@ -182,7 +196,7 @@ async fn plan_and_start(
     let users = spec.scram_credentials.iter().map(|credential| credential.record()).collect();
     let reserved =
         Reserved { state: plan.state, hosts, seed, users, is_new: observed.is_none(), has_free_ports };
-    start(cluster_dir.clone(), lock, reserved, &others, started).await
+    Ok((reserved, replaced))
 }
 
 /// Creates the directory and takes its lock. Returns `None` if another process holds the lock and responds.
@@ -210,24 +224,31 @@ pub(crate) async fn lock(cluster_dir: &ClusterDir, name: &str) -> Result<Option<
     }
 }
 
-/// Returns the state of the existing cluster, if any. Data that must not be kept is deleted first.
+/// Returns the proof for a cluster that the start replaces: with `--fresh`, or an ephemeral one whose process was killed.
+fn replaced_cluster(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<DeletionProof>, UpError> {
+    match (&spec.fresh, cluster_dir.state()) {
+        // With `--fresh`, an unreadable state is deleted too.
+        (Some(naming), _) if cluster_dir.holds_state() => {
+            DeletionProof::from_naming(cluster_dir, naming).map(Some)
+        }
+        (_, Ok(Some(state))) => Ok(DeletionProof::from_ephemeral(cluster_dir, &state)),
+        _ => Ok(None),
+    }
+}
+
+/// Returns the state of the cluster that starts again, if there is one.
 fn existing_state(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpError> {
     let dir = cluster_dir.dir();
     let state = match cluster_dir.state() {
         Ok(state) => state,
-        // With `--fresh`, an unreadable state is deleted.
-        Err(_) if spec.fresh => None,
         Err(StateError::Io(source)) => return Err(UpError::disk("read", dir, source)),
         Err(error) => {
             let path = dir.join(crate::state_file::FILE_NAME);
             return Err(UpError::State { path, why: error.to_string() });
         }
     };
-    let is_leftover = state.as_ref().is_some_and(|state| state.ephemeral);
-    let is_ours = state.is_some() || cluster_dir.holds_state();
-    if is_ours && (spec.fresh || is_leftover) {
-        cluster_dir.wipe().map_err(|source| UpError::disk("empty", dir, source))?;
-        return Ok(None);
+    if state.is_some() && spec.ephemeral {
+        return Err(UpError::KeepsData { name: spec.name.clone() });
     }
     if state.is_none() {
         let foreign =

@@ -6,7 +6,9 @@ use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{Action, Cluster, ClusterDir, Fault, Remote, Spec, State, Target, Up, UpError, up};
+use kr_devcluster::{
+    Action, Cluster, ClusterDir, Fault, Naming, Remote, Spec, State, Target, Up, UpError, up,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -203,7 +205,7 @@ async fn foreign_directory_is_left_alone() {
     let root = tempfile::tempdir().expect("a directory");
     let dir = root.path().join("clusters/test");
     fs::create_dir_all(dir.join("photos")).expect("created");
-    for fresh in [false, true] {
+    for fresh in [None, Some(Naming::Explicit)] {
         let error = fails(root.path(), &Spec { fresh, ..spec() }).await;
         assert!(error.to_string().contains("it contains photos"), "{error}");
     }
@@ -219,7 +221,7 @@ async fn damaged_state_file_is_reported_and_fresh_replaces_it() {
     let error = fails(root.path(), &spec()).await;
     assert!(error.to_string().starts_with(&format!("cannot read {}: ", state.display())), "{error}");
     assert!(error.hint().expect("a hint").contains("--fresh"));
-    start(root.path(), &Spec { fresh: true, nodes: Some(1), ..spec() }).await.down().await;
+    start(root.path(), &Spec { fresh: Some(Naming::Explicit), nodes: Some(1), ..spec() }).await.down().await;
 }
 
 #[tokio::test]
@@ -252,7 +254,8 @@ async fn fresh_creates_a_new_cluster_and_ephemeral_leaves_no_files() {
     let old = cluster.state().cluster_id.clone();
     cluster.down().await;
     drop(cluster);
-    let cluster = start(root.path(), &Spec { fresh: true, ephemeral: true, ..spec() }).await;
+    let cluster =
+        start(root.path(), &Spec { fresh: Some(Naming::Explicit), ephemeral: true, ..spec() }).await;
     assert_ne!(cluster.state().cluster_id, old);
     let dir = cluster.cluster_dir().dir().to_owned();
     assert!(State::read(&dir).expect("readable").expect("written").ephemeral);

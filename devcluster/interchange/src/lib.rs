@@ -24,6 +24,6 @@ pub use crate::container::{
 pub use crate::copy::Transfer;
 pub use crate::error::InterchangeError;
 pub use crate::export::{ExportFormat, Exported, export};
-pub use crate::import::Import;
+pub use crate::import::{Import, Imported};
 pub use crate::settings::ForeignSettings;
-pub use crate::snapshots::{Snapshot, SnapshotDraft, SnapshotInfo, Snapshots};
+pub use crate::snapshots::{NamedSnapshot, Snapshot, SnapshotDraft, SnapshotInfo, Snapshots};

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use kr_devcluster::{ClusterDir, Remote, RemoteError, State};
+use kr_devcluster::{ClusterDir, DeletionProof, Naming, Remote, RemoteError, State};
 
 use super::selection::{cluster_of_context, clusters_at, selected_cluster};
 use crate::commands::prelude::*;
 use crate::config::dev_login::DEFAULT_NAME;
 pub(super) use crate::config::dev_login::NAME_VARIABLE;
 use crate::config::{Config, ValueSource};
-use crate::context::dev_clusters::cluster_directory;
+use crate::context::dev_clusters::{cluster_directory, up_error};
 use crate::process::signals::Signals;
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
@@ -30,10 +30,14 @@ impl NameArgs {
 
     /// Uses the cluster that the global options select, or the name in the environment, unless a name was given.
     pub(super) fn resolve(&mut self, context: &Context) -> Result<(), CliError> {
-        let selected = selected_cluster(self.name.as_deref(), context)?;
-        self.name = selected.or_else(|| context.environment.var(NAME_VARIABLE).map(str::to_owned));
+        self.name = explicit_name(self.name.as_deref(), context)?;
         context.dev_cluster.get_or_init(|| self.as_str().to_owned());
         Ok(())
+    }
+
+    /// Returns the way in which the user has selected the cluster, after [`NameArgs::resolve`].
+    pub(super) fn naming(&self, context: &Context) -> Result<Naming, CliError> {
+        naming(self.name.as_deref(), context)
     }
 }
 
@@ -51,45 +55,50 @@ impl WhichArgs {
     ///
     /// Returns a usage error if the command line selects something else than one development cluster.
     pub(super) fn name(&self, context: &Context) -> Result<String, CliError> {
-        let name = self.find(context)?;
+        let name = match explicit_name(self.name.as_deref(), context)? {
+            Some(name) => name,
+            None => current_cluster(context)?,
+        };
         context.dev_cluster.get_or_init(|| name.clone());
         Ok(name)
     }
 
-    /// Like [`WhichArgs::name`], for a command that deletes data. Returns a usage error if the user has named no cluster, and
-    /// `kr dev up` would mean another one that exists.
-    pub(super) fn name_for_deletion(&self, context: &Context) -> Result<String, CliError> {
-        let name = self.name(context)?;
-        let is_implied = self.explicit_name(context)?.is_none();
-        if is_implied && name != DEFAULT_NAME && cluster_directory(context, DEFAULT_NAME)?.holds_state() {
-            let message = format!(
-                "this command deletes data, and could mean the current cluster \"{name}\" or the default cluster \"{DEFAULT_NAME}\""
-            );
-            return Err(
-                CliError::usage(message).hint(format!("repeat with --name {DEFAULT_NAME} or --name {name}"))
-            );
-        }
-        Ok(name)
+    /// Returns the way in which the user has selected the cluster.
+    pub(super) fn naming(&self, context: &Context) -> Result<Naming, CliError> {
+        naming(explicit_name(self.name.as_deref(), context)?.as_deref(), context)
     }
 
-    fn explicit_name(&self, context: &Context) -> Result<Option<String>, CliError> {
-        let selected = selected_cluster(self.name.as_deref(), context)?;
-        Ok(selected.or_else(|| context.environment.var(NAME_VARIABLE).map(str::to_owned)))
+    /// Returns the proof that the user means this cluster, or a usage error that asks for its name.
+    pub(super) fn deletion_proof(&self, context: &Context) -> Result<DeletionProof, CliError> {
+        let cluster_dir = cluster_directory(context, &self.name(context)?)?;
+        DeletionProof::from_naming(&cluster_dir, &self.naming(context)?).map_err(up_error)
     }
+}
 
-    fn find(&self, context: &Context) -> Result<String, CliError> {
-        if let Some(name) = self.explicit_name(context)? {
-            return Ok(name);
-        }
-        let Config { bootstrap, context: chosen, .. } = &context.config;
-        if matches!(bootstrap.source, ValueSource::Variable(_))
-            && let [name] = clusters_at(&bootstrap.value, context)?.as_slice()
-        {
-            return Ok(name.clone());
-        }
-        let of_context = chosen.as_ref().and_then(|chosen| cluster_of_context(&chosen.value, context));
-        Ok(of_context.unwrap_or_else(|| DEFAULT_NAME.to_owned()))
+/// Returns the cluster that `--name`, a global option or the environment names.
+fn explicit_name(name: Option<&str>, context: &Context) -> Result<Option<String>, CliError> {
+    let selected = selected_cluster(name, context)?;
+    Ok(selected.or_else(|| context.environment.var(NAME_VARIABLE).map(str::to_owned)))
+}
+
+/// Returns the cluster of the brokers in the environment, or of the current context, or the default one.
+fn current_cluster(context: &Context) -> Result<String, CliError> {
+    let Config { bootstrap, context: chosen, .. } = &context.config;
+    if matches!(bootstrap.source, ValueSource::Variable(_))
+        && let [name] = clusters_at(&bootstrap.value, context)?.as_slice()
+    {
+        return Ok(name.clone());
     }
+    let of_context = chosen.as_ref().and_then(|chosen| cluster_of_context(&chosen.value, context));
+    Ok(of_context.unwrap_or_else(|| DEFAULT_NAME.to_owned()))
+}
+
+/// Without a name, some commands use the default cluster and others the current one, so the user may mean either.
+fn naming(explicit_name: Option<&str>, context: &Context) -> Result<Naming, CliError> {
+    Ok(match explicit_name {
+        Some(_) => Naming::Explicit,
+        None => Naming::Implied([DEFAULT_NAME.to_owned(), current_cluster(context)?].into()),
+    })
 }
 
 /// Returns the directory and state of an existing cluster.

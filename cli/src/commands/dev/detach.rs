@@ -9,7 +9,9 @@ use std::io;
 use std::process::Stdio;
 use std::time::Instant;
 
-use kr_devcluster::{ClusterDir, PROCESS_LOG, RUN_VARIABLE, check, leave_session, release_stdout};
+use kr_devcluster::{
+    ClusterDir, DeletedCluster, PROCESS_LOG, RUN_VARIABLE, check, leave_session, release_stdout,
+};
 use kr_interchange::Snapshots;
 use kr_ops::error::Kind;
 use serde::{Deserialize, Serialize};
@@ -18,7 +20,7 @@ use tokio::process::{Child, Command};
 
 use super::clusters::take_signals;
 use super::foreground::StatusLine;
-use super::launch::{Launch, abandon, serve, start};
+use super::launch::{Launch, abandon, note_deletion, serve, start};
 use super::ready::ReadyCluster;
 use super::transfer::interchange_error;
 use crate::context::Context;
@@ -31,8 +33,15 @@ const MESSAGE_MAX_BYTES: u64 = 1 << 20;
 
 /// Message from the supervisor to the process that started it.
 #[derive(Debug, Serialize, Deserialize)]
+struct SupervisorMessage {
+    /// Earlier cluster that the start has replaced.
+    deleted: Option<DeletedCluster>,
+    outcome: StartOutcome,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum SupervisorMessage {
+enum StartOutcome {
     Ready(Box<ReadyCluster>),
     Failed { exit: u8, message: String, hints: Vec<String> },
 }
@@ -40,7 +49,7 @@ enum SupervisorMessage {
 /// Starts the supervisor process, and waits until it reports that the cluster is ready or has failed. A signal kills it.
 pub(super) async fn start_supervisor(
     launch: &Launch,
-    context: &Context,
+    context: &mut Context,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
     // Report an invalid spec or a missing snapshot before anything is created.
@@ -66,12 +75,16 @@ pub(super) async fn start_supervisor(
         }
     };
 
-    match first_message {
-        Ok(SupervisorMessage::Ready(mut ready)) => {
+    let outcome = first_message.map(|SupervisorMessage { deleted, outcome }| {
+        note_deletion(deleted, context);
+        outcome
+    });
+    match outcome {
+        Ok(StartOutcome::Ready(mut ready)) => {
             ready.ready_ms = began.elapsed().as_millis() as u64;
             Ok(*ready)
         }
-        Ok(SupervisorMessage::Failed { exit, message, hints }) => {
+        Ok(StartOutcome::Failed { exit, message, hints }) => {
             let error = CliError::new(kind_of(exit), message);
             Err(hints.into_iter().fold(error, CliError::hint))
         }
@@ -128,11 +141,12 @@ pub(super) async fn supervise(context: &mut Context) -> Result<Exit, CliError> {
     let began = Instant::now();
     let launch: Launch = serde_json::from_str(&context.io.read_text()?).map_err(CliError::json)?;
     let mut signals = take_signals()?;
-    let (word, cluster) = match start(&launch, &mut signals, context, began).await {
-        Ok((ready, cluster)) => (SupervisorMessage::Ready(Box::new(ready)), cluster),
+    let mut deleted = None;
+    let (outcome, cluster) = match start(&launch, &mut signals, &mut deleted, context, began).await {
+        Ok((ready, cluster)) => (StartOutcome::Ready(Box::new(ready)), cluster),
         Err(error) => (failed(&error), None),
     };
-    let line = json::line(&word).map_err(CliError::json)?;
+    let line = json::line(&SupervisorMessage { deleted, outcome }).map_err(CliError::json)?;
     let sent = context.io.print(line).and_then(|()| context.io.flush()).map(|()| Exit::DONE);
     let Some(cluster) = cluster else { return sent };
     if sent.is_err() {
@@ -144,12 +158,12 @@ pub(super) async fn supervise(context: &mut Context) -> Result<Exit, CliError> {
     serve(&cluster, &launch, &mut signals, StatusLine::Hidden, context).await
 }
 
-fn failed(error: &CliError) -> SupervisorMessage {
+fn failed(error: &CliError) -> StartOutcome {
     let mut message = error.message.clone();
     if let Some(source) = &error.source {
         message = format!("{message}: {source}");
     }
-    SupervisorMessage::Failed { exit: Exit::from(error.kind).0, message, hints: error.hints.clone() }
+    StartOutcome::Failed { exit: Exit::from(error.kind).0, message, hints: error.hints.clone() }
 }
 
 /// Returns the error kind with this exit code.

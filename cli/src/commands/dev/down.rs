@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use kr_devcluster::ClusterDir;
+use kr_devcluster::{ClusterDir, DeletionProof, Naming};
 
 use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::args::ConfirmArgs;
 use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
-use crate::context::dev_clusters::root;
+use crate::context::dev_clusters::{root, up_error};
 
 declare!("dev down", selects: DevCluster, needs: [], rights: []);
 
@@ -69,10 +69,12 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
     let cluster_dirs = if args.all {
         ClusterDir::all(&root(context)?)
     } else {
-        let name =
-            if args.delete { args.name.name_for_deletion(context)? } else { args.name.name(context)? };
-        vec![existing(context, &name)?.0]
+        vec![existing(context, &args.name.name(context)?)?.0]
     };
+    let naming = if args.all { Naming::Explicit } else { args.name.naming(context)? };
+    let proofs = cluster_dirs.iter().map(|cluster_dir| proof_if_deleted(cluster_dir, args.delete, &naming));
+    let proofs = proofs.collect::<Result<Vec<_>, _>>()?;
+
     if args.delete {
         let losses: Vec<_> = cluster_dirs
             .iter()
@@ -88,9 +90,18 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
         };
         confirm(context, &question, args.confirm.yes)?;
     }
+
     let mut downed = Vec::new();
-    for cluster_dir in cluster_dirs {
-        downed.push(down(&cluster_dir, args.delete, context).await?);
+    for (cluster_dir, proof) in cluster_dirs.iter().zip(proofs) {
+        match down(cluster_dir, proof, context).await {
+            Ok(cluster) => downed.push(cluster),
+            Err(error) => {
+                for cluster in downed.iter().filter(|cluster| cluster.deleted) {
+                    context.note(&format!("cluster \"{}\" was deleted", cluster.name));
+                }
+                return Err(error);
+            }
+        }
     }
     // In Docker Compose, `down -v` deletes the data.
     if context.global.verbose > 0 && downed.iter().any(|cluster| !cluster.deleted) {
@@ -99,9 +110,30 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
     context.show(&Report::of(downed))
 }
 
-async fn down(cluster_dir: &ClusterDir, delete: bool, context: &Context) -> Result<StoppedCluster, CliError> {
-    let name =
-        cluster_dir.dir().file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+/// Returns the proof for a cluster that loses its data: with `--delete`, or because it is ephemeral.
+fn proof_if_deleted(
+    cluster_dir: &ClusterDir,
+    delete: bool,
+    naming: &Naming,
+) -> Result<Option<DeletionProof>, CliError> {
+    let is_ephemeral = matches!(cluster_dir.state(), Ok(Some(state)) if state.ephemeral);
+    if !delete && !is_ephemeral {
+        return Ok(None);
+    }
+    DeletionProof::from_naming(cluster_dir, naming).map(Some).map_err(up_error)
+}
+
+/// Stops a cluster, and deletes it if there is a proof.
+async fn down(
+    cluster_dir: &ClusterDir,
+    proof: Option<DeletionProof>,
+    context: &Context,
+) -> Result<StoppedCluster, CliError> {
+    if let Some(proof) = &proof {
+        proof.verify().map_err(up_error)?;
+    }
+
+    let name = cluster_dir.name();
     let was_running = cluster_dir.is_running();
     if was_running {
         remote(cluster_dir, context)
@@ -110,18 +142,17 @@ async fn down(cluster_dir: &ClusterDir, delete: bool, context: &Context) -> Resu
             .map_err(|error| with_kill_hint(remote_error(error), cluster_dir))?;
         wait_until_gone(cluster_dir, &name).await?;
     }
-    // The files of an ephemeral cluster whose process was killed are no longer needed.
-    let delete = delete || matches!(cluster_dir.state(), Ok(Some(state)) if state.ephemeral);
+
+    // An ephemeral cluster has deleted itself, unless its process was killed.
     let is_gone = !cluster_dir.dir().exists();
-    if delete && !is_gone {
-        cluster_dir.remove().map_err(|error| {
-            CliError::failed(format!("cannot remove {}", cluster_dir.dir().display())).caused_by(error)
-        })?;
+    let deleted = is_gone || proof.is_some();
+    if !is_gone && let Some(proof) = proof {
+        proof.delete_cluster().await.map_err(up_error)?;
     }
-    if delete || is_gone {
+    if deleted {
         forget_dev_context(&context.environment, context.global.config.as_deref(), &name)?;
     }
-    Ok(StoppedCluster { name, was_running, deleted: delete || is_gone })
+    Ok(StoppedCluster { name, was_running, deleted })
 }
 
 /// Names the process of a cluster that does not stop.

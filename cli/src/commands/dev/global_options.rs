@@ -34,7 +34,6 @@ pub fn unused_options(path: &str) -> Vec<UnusedOptions> {
     options.extend(match verb {
         "run" => Some(unused(SELECTION, "`kr dev run` creates a cluster of its own")),
         "fixture start" => Some(unused(SELECTION, "a fixture has a cluster of its own")),
-        "import" => Some(unused(SELECTION, "name the new cluster with --name")),
         "list" => Some(unused(SELECTION, "`kr dev list` lists all local clusters")),
         "snapshot list" | "snapshot delete" => Some(unused(SELECTION, "snapshots belong to no cluster")),
         _ => None,

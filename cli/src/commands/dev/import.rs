@@ -8,6 +8,7 @@ use kr_interchange::Import;
 use kr_text::duration::parse_duration;
 
 use super::clusters::NameArgs;
+use super::launch::note_deletion;
 use super::security_args::SecurityArgs;
 use super::set_option::{self, Property, warn_of_visible_secrets};
 use super::shape_args::{ProfileArg, ShapeArgs, note_retention, note_unused_properties};
@@ -22,7 +23,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr dev import -d --name incident broker-1/data broker-2/data broker-3/data
   kr dev import -d --name incident --unsafe broker-2/data
-  kr dev import -d --replace dev-properties";
+  kr dev import -d --name dev --replace dev-properties";
 
 /// Arguments of `kr dev import`.
 #[derive(Debug, Args)]
@@ -77,12 +78,15 @@ pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, Cl
     set_option::resolve(&mut args.set, context)?;
     let shape =
         ShapeArgs { profile: args.profile, set: args.set, security: args.security, ..ShapeArgs::default() };
-    let spec = Spec { port: args.port, fresh: args.replace, ..shape.spec(args.name.as_str()) };
+    let fresh = if args.replace { Some(args.name.naming(context)?) } else { None };
+    let spec = Spec { port: args.port, fresh, ..shape.spec(args.name.as_str()) };
     remove_leftovers(context).await?;
     let import = Import::check(&args.directories, &root(context)?, &spec, args.force).await;
     let import = import.map_err(interchange_error)?;
     let state = import.state().clone();
-    for warning in with_progress(context, |transfer| import.run(transfer)).await? {
+    let imported = with_progress(context, |transfer| import.run(transfer)).await?;
+    note_deletion(imported.deleted, context);
+    for warning in imported.warnings {
         context.warn(&format!("warning: {warning}"));
     }
     if state.is_imported {

@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{Cluster, ClusterDir, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, up};
+use kr_devcluster::{
+    Cluster, ClusterDir, DeletedCluster, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, up_and_report,
+};
 use kr_interchange::{InterchangeError, Snapshot, Snapshots};
 use serde::Deserialize;
 
@@ -33,24 +35,33 @@ pub(super) struct Launch {
     pub(super) exits_on_failure: bool,
 }
 
-/// Starts the cluster and waits until it is ready. Returns no cluster if another process runs it.
+/// Starts the cluster and waits until it is ready. Returns no cluster if another process runs it. Sets `deleted` if
+/// it deletes an earlier cluster, even if it fails afterwards.
 pub(super) async fn start(
     launch: &Launch,
     signals: &mut Signals,
+    deleted: &mut Option<DeletedCluster>,
     context: &mut Context,
     began: Instant,
 ) -> Result<(ReadyCluster, Option<Cluster>), CliError> {
     let started = match &launch.snapshot {
         Some(name) => Up::Started(
-            start_from_snapshot(name, open_snapshot(name, context)?, &launch.spec, context).await?,
+            start_from_snapshot(name, open_snapshot(name, context)?, &launch.spec, deleted, context).await?,
         ),
-        None => up(&root(context)?, &launch.spec).await.map_err(up_error)?,
+        None => up_and_report(&root(context)?, &launch.spec, deleted).await.map_err(up_error)?,
     };
     match started {
         Up::Running(remote) => Ok((describe_running_cluster(&remote, launch, context, began).await?, None)),
         Up::Started(cluster) => {
             Ok((wait_for_new_cluster(&cluster, launch, signals, began).await?, Some(cluster)))
         }
+    }
+}
+
+/// Tells the user of the cluster that a start has replaced.
+pub(super) fn note_deletion(deleted: Option<DeletedCluster>, context: &mut Context) {
+    if let Some(cluster) = deleted {
+        context.note(&cluster.to_string());
     }
 }
 
@@ -80,7 +91,7 @@ pub(super) async fn start_for_tests(
     while ClusterDir::of(&root, &spec.name).dir().exists() {
         spec.name.push_str(NAME_SUFFIX);
     }
-    start_from_snapshot(name, snapshot, &spec, context).await
+    start_from_snapshot(name, snapshot, &spec, &mut None, context).await
 }
 
 fn open_snapshot(name: &str, context: &Context) -> Result<Snapshot, CliError> {
@@ -92,6 +103,7 @@ async fn start_from_snapshot(
     name: &str,
     snapshot: Snapshot,
     spec: &Spec,
+    deleted: &mut Option<DeletedCluster>,
     context: &mut Context,
 ) -> Result<Cluster, CliError> {
     let root = root(context)?;
@@ -108,7 +120,7 @@ async fn start_from_snapshot(
     })?;
     let filled =
         with_progress(context, move |transfer| snapshot.restore(&adoption, transfer).map(|()| adoption));
-    filled.await?.start().await.map_err(up_error)
+    filled.await?.start(deleted).await.map_err(up_error)
 }
 
 /// Waits until the cluster is stopped. Removes the context of a cluster that is deleted then.
@@ -121,6 +133,9 @@ pub(super) async fn serve(
 ) -> Result<Exit, CliError> {
     let exit = wait_until_stopped(cluster, launch.exits_on_failure, signals, line, context).await;
     forget_if_ephemeral(launch, context)?;
+    if launch.spec.ephemeral && !cluster.cluster_dir().holds_state() {
+        context.note(&format!("deleted the ephemeral cluster \"{}\"", launch.spec.name));
+    }
     exit
 }
 

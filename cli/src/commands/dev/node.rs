@@ -1,6 +1,8 @@
 //! `kr dev node add|remove|replace-disk`: changes the nodes of a running cluster.
 
-use kr_devcluster::{ChangedNode, NewNode, NodeChange, NodeView, RUN_PREFIX, Remote};
+use kr_devcluster::{
+    ChangedNode, DeletionProof, NewNode, NodeChange, NodeChangeError, NodeView, RUN_PREFIX, RemoteError,
+};
 
 use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running};
 use super::set_option::{self, Property};
@@ -155,18 +157,26 @@ published!(ChangedNodeRow, "dev node add", "dev node remove", "dev node replace-
 
 /// Runs a verb of `kr dev node`.
 pub async fn run(command: NodeCommand, context: &mut Context) -> Result<Exit, CliError> {
-    let name = match &command {
-        NodeCommand::Add(args) => args.name.name(context)?,
-        NodeCommand::Remove(args) => args.name.name_for_deletion(context)?,
-        NodeCommand::ReplaceDisk(args) => args.name.name_for_deletion(context)?,
+    let timeout = ready_timeout(None, context);
+    let (name, outcome) = match command {
+        NodeCommand::Add(args) => {
+            let name = args.name.name(context)?;
+            let remote = running(context, &name)?;
+            let node = new_node(args, context)?;
+            (name, changed_node(remote.add_node(node, timeout).await))
+        }
+        NodeCommand::Remove(args) => {
+            let proof = args.name.deletion_proof(context)?;
+            let change = NodeChange::Remove { node: args.node };
+            (proof.cluster_dir().name(), delete_data(&proof, change, context).await?)
+        }
+        NodeCommand::ReplaceDisk(args) => {
+            let proof = args.name.deletion_proof(context)?;
+            let change = confirm_replacement(&args, &proof, context).await?;
+            (proof.cluster_dir().name(), delete_data(&proof, change, context).await?)
+        }
     };
-    let remote = running(context, &name)?;
-    let change = match command {
-        NodeCommand::Add(args) => NodeChange::Add(new_node(args, context)?),
-        NodeCommand::Remove(args) => NodeChange::Remove { node: args.node },
-        NodeCommand::ReplaceDisk(args) => confirm_replacement(&args, &name, &remote, context).await?,
-    };
-    let outcome = send(&remote, change, false, context).await;
+
     let (cluster_dir, state) = existing(context, &name)?;
     // A change can have happened although the cluster is not ready after it. `kr dev run` has no context.
     if !name.starts_with(RUN_PREFIX) || !state.ephemeral {
@@ -199,13 +209,16 @@ fn new_node(mut args: AddNodeArgs, context: &mut Context) -> Result<NewNode, Cli
 /// Checks the replacement of a disk, and asks the user.
 async fn confirm_replacement(
     args: &ReplaceDiskArgs,
-    name: &str,
-    remote: &Remote,
+    proof: &DeletionProof,
     context: &mut Context,
 ) -> Result<NodeChange, CliError> {
     let change = NodeChange::ReplaceDisk { node: args.node, force: args.allow_data_loss };
-    send(remote, change.clone(), true, context).await?;
-    let (cluster_dir, state) = existing(context, name)?;
+    let name = proof.cluster_dir().name();
+    let remote = running(context, &name)?;
+    let is_dry_run = true;
+    changed_node(remote.change_node(proof, change.clone(), is_dry_run, ready_timeout(None, context)).await)?;
+
+    let (cluster_dir, state) = existing(context, &name)?;
     let names = state.node(args.node).map(|node| node.log_dir_names(state.log_dirs)).unwrap_or_default();
     let losses: Vec<_> =
         names.iter().map(|name| format!("all data in {}", cluster_dir.dir().join(name).display())).collect();
@@ -220,13 +233,26 @@ async fn confirm_replacement(
     Ok(change)
 }
 
-async fn send(
-    remote: &Remote,
+/// Sends a change that deletes the directories of a node. The outer error means that the cluster is not running.
+async fn delete_data(
+    proof: &DeletionProof,
     change: NodeChange,
-    is_dry_run: bool,
-    context: &Context,
+    context: &mut Context,
+) -> Result<Result<ChangedNode, CliError>, CliError> {
+    let name = proof.cluster_dir().name();
+    let remote = running(context, &name)?;
+    let is_dry_run = false;
+    let outcome =
+        changed_node(remote.change_node(proof, change, is_dry_run, ready_timeout(None, context)).await);
+    if let Ok(changed) = &outcome {
+        context.note(&format!("deleted the data of node {} of cluster \"{name}\"", changed.node.id));
+    }
+    Ok(outcome)
+}
+
+fn changed_node(
+    outcome: Result<Result<ChangedNode, NodeChangeError>, RemoteError>,
 ) -> Result<ChangedNode, CliError> {
-    let outcome = remote.change_node(change, is_dry_run, ready_timeout(None, context)).await;
     outcome.map_err(remote_error)?.map_err(|error| {
         let kind = if error.is_unsafe { Kind::Refused } else { Kind::Failed };
         error.hints.into_iter().fold(CliError::new(kind, error.message), CliError::hint)

@@ -149,6 +149,10 @@ published!(
 
 /// Ends or freezes nodes, and prints the result of each.
 pub async fn inject(action: Action, args: FaultArgs, context: &mut Context) -> Result<Exit, CliError> {
+    // A power failure deletes the records that are not flushed.
+    if action == Action::PowerOff {
+        args.nodes.name.deletion_proof(context)?;
+    }
     run(action, args.nodes, args.duration.duration, context).await
 }
 

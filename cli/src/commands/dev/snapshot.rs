@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use kr_devcluster::{ClusterDir, State, admin_options, is_valid_name};
+use kr_devcluster::{ClusterDir, DeletionProof, State, admin_options, is_valid_name};
 use kr_interchange::{Snapshot, SnapshotDraft, Snapshots};
 use kr_text::size::human_bytes;
 
@@ -15,7 +15,7 @@ use super::up::{self, UpArgs};
 use crate::args::ConfirmArgs;
 use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
-use crate::context::dev_clusters::{cluster_directory, root};
+use crate::context::dev_clusters::{root, up_error};
 
 declare!("dev snapshot save" | "dev snapshot restore", selects: DevCluster, needs: [], rights: []);
 declare!("dev snapshot list" | "dev snapshot delete", selects: ConfigFile, needs: [], rights: []);
@@ -172,13 +172,28 @@ async fn save(args: OneSnapshotArgs, snapshots: Snapshots, context: &mut Context
         ));
     }
     let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
-    let earlier = snapshots.path(&name);
-    if let Some(dir) = &earlier {
-        ask(&format!("replace snapshot \"{name}\""), &[all_data_in(dir)], &args.confirm, context)?;
+    let earlier = if snapshots.path(&name).is_some() {
+        Some(snapshots.named(&name).map_err(interchange_error)?)
+    } else {
+        None
+    };
+    if let Some(earlier) = &earlier {
+        // The snapshot of one cluster is replaced by that of another only if the user means the other.
+        if let Some(origin) = earlier.cluster().filter(|origin| *origin != cluster_dir.name()) {
+            let naming = args.name.naming(context)?.with_candidates([origin]);
+            DeletionProof::from_naming(&cluster_dir, &naming).map_err(up_error)?;
+        }
+        ask(&format!("replace snapshot \"{name}\""), &[all_data_in(earlier.dir())], &args.confirm, context)?;
     }
+
     let draft =
         copy_cluster(snapshots.draft().map_err(interchange_error)?, cluster_dir, &state, context).await?;
-    draft.commit(&name, earlier.is_some()).map_err(interchange_error)?;
+    let replaces = earlier.is_some();
+    draft.commit(&name, earlier).map_err(interchange_error)?;
+    if replaces {
+        context.note(&format!("deleted the earlier snapshot \"{name}\""));
+    }
+
     let saved = SnapshotRow::of(snapshots.open(&name).map_err(interchange_error)?);
     context.show(&Report::of(vec![saved]))
 }
@@ -234,8 +249,9 @@ async fn restore(
     snapshots: &Snapshots,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let name = args.name.name_for_deletion(context)?;
-    let cluster_dir = cluster_directory(context, &name)?;
+    let proof = args.name.deletion_proof(context)?;
+    let cluster_dir = proof.cluster_dir();
+    let name = cluster_dir.name();
     // A damaged snapshot must be found before the cluster is replaced.
     snapshots.open(&args.snapshot).and_then(|snapshot| snapshot.verify()).map_err(interchange_error)?;
 
@@ -255,12 +271,13 @@ async fn restore(
     if exists {
         let action = format!("replace cluster \"{name}\" by snapshot \"{}\"", args.snapshot);
         ask(&action, &[all_data_in(cluster_dir.dir())], &args.confirm, context)?;
+        proof.verify().map_err(up_error)?;
     }
 
     let mut shape = ShapeArgs { snapshot: Some(args.snapshot), ..ShapeArgs::default() };
     if let Some(state) = running {
-        remote(&cluster_dir, context).down().await.map_err(remote_error)?;
-        wait_until_gone(&cluster_dir, &name).await?;
+        remote(cluster_dir, context).down().await.map_err(remote_error)?;
+        wait_until_gone(cluster_dir, &name).await?;
         shape.listen = state.listen;
         shape.advertise = state.advertise;
     }
@@ -286,12 +303,14 @@ fn delete(
 ) -> Result<Exit, CliError> {
     args.snapshots.sort();
     args.snapshots.dedup();
-    let losses = args.snapshots.iter().map(|name| snapshots.existing(name).map(|dir| all_data_in(&dir)));
-    let losses = losses.collect::<Result<Vec<_>, _>>().map_err(interchange_error)?;
+    let named = args.snapshots.iter().map(|name| snapshots.named(name));
+    let named = named.collect::<Result<Vec<_>, _>>().map_err(interchange_error)?;
+    let losses: Vec<_> = named.iter().map(|snapshot| all_data_in(snapshot.dir())).collect();
     ask(&format!("delete {}", counted(losses.len(), "snapshot")), &losses, &args.confirm, context)?;
+
     let mut report = Report::default();
-    for name in args.snapshots {
-        match snapshots.delete(&name) {
+    for (name, snapshot) in args.snapshots.into_iter().zip(named) {
+        match snapshots.delete(snapshot) {
             Ok(()) => report.items.push(DeletedSnapshot { name }),
             Err(error) => report.failures.push(Failure::new("NOT_POSSIBLE", name, error.to_string())),
         }

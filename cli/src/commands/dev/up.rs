@@ -12,7 +12,7 @@ use super::container;
 use super::detach;
 use super::foreground::StatusLine;
 use super::foreign_settings::EXISTING;
-use super::launch::{Launch, abandon, serve, start};
+use super::launch::{Launch, abandon, note_deletion, serve, start};
 use super::other_target::warn_of_other_target;
 use super::ready::ReadyCluster;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
@@ -54,7 +54,7 @@ pub struct UpArgs {
     #[arg(long, conflicts_with_all = ["snapshot", "metadata", "from_env"], help_heading = NETWORK)]
     pub container: bool,
 
-    /// Delete the cluster when it stops
+    /// Start a new cluster, and delete it when it stops
     #[arg(long)]
     pub ephemeral: bool,
 
@@ -81,7 +81,6 @@ impl UpArgs {
         let spec = Spec {
             port: self.port,
             ephemeral: self.ephemeral,
-            fresh: self.fresh,
             // The supervisor of a detached cluster runs in another directory.
             metadata: self.metadata.clone().map(|path| std::path::absolute(&path).unwrap_or(path)),
             copy_of: self.copy_of.clone().or_else(|| self.shape.cluster_id.clone()),
@@ -115,6 +114,9 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         None => args.files.read_for(args.name.as_str(), args.fresh, context)?,
     };
     let mut launch = args.launch();
+    if args.fresh {
+        launch.spec.fresh = Some(args.name.naming(context)?);
+    }
     if let Some(container) = container {
         launch.spec = container::plan(container, launch.spec, context)?;
     }
@@ -154,8 +156,11 @@ async fn run_in_foreground(
 ) -> Result<Exit, CliError> {
     remove_leftovers(context).await?;
     let mut signals = take_signals()?;
+    let mut deleted = None;
+    let started = start(launch, &mut signals, &mut deleted, context, began).await;
+    note_deletion(deleted, context);
     // `cluster` is `None` if another process runs it.
-    let (mut ready, cluster) = start(launch, &mut signals, context, began).await?;
+    let (mut ready, cluster) = started?;
     if let Some(files) = files {
         // After a failure, a cluster of this process is crashed below, and one of another process keeps running.
         let stops_on_failure = false;
@@ -290,7 +295,8 @@ mod tests {
             "--wait",
             "90s",
         ];
-        let launch = parse(&typed).launch();
+        let mut launch = parse(&typed).launch();
+        launch.spec.fresh = Some(kr_devcluster::Naming::Implied(["dev".to_owned()].into()));
         let received: Launch = serde_json::from_str(&serde_json::to_string(&launch).unwrap()).unwrap();
         assert_eq!(format!("{received:?}"), format!("{launch:?}"));
         assert_eq!(received.ready_timeout, Duration::from_secs(90));

@@ -23,6 +23,7 @@ use kr_node::{Event, FaultRules, Level, NodeSecret, RuleStatus};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock};
+use crate::deletion::{Deletion, DeletionProof, delete};
 use crate::error::UpError;
 use crate::logs;
 use crate::nodes::dispatcher::{Command, FaultCommand, NodeSnapshot, Notice};
@@ -277,11 +278,12 @@ impl Cluster {
         let _ = self.ask(Command::End).await;
         let lock = self.inner.lock.lock().unwrap_or_else(PoisonError::into_inner).take();
         // If the directory was deleted and created again, its content belongs to another process.
-        if lock.as_ref().is_some_and(ClusterLock::is_in_place) {
+        if let Some(lock) = lock.as_ref().filter(|lock| lock.is_in_place()) {
             let cluster_dir = &self.inner.cluster_dir;
             cluster_dir.remove_control_socket();
-            if self.state().ephemeral {
-                let _ = cluster_dir.remove();
+            if let Some(proof) = DeletionProof::from_ephemeral(cluster_dir, &self.state()) {
+                // The next start of a cluster removes what is left.
+                let _ = delete(&proof, lock, Deletion::Directory);
             } else {
                 // The pid is only for information. An error, such as a full disk, must not prevent the shutdown.
                 let mut state = State::clone(&self.state());

@@ -10,6 +10,7 @@ use kr_node::Level;
 
 use crate::cluster::control::{Remote, RemoteError, Reply, Request, invalid_response};
 use crate::cluster::{Cluster, ask_all};
+use crate::deletion::{DeletionProof, delete_node};
 use crate::error::UpError;
 use crate::nodes::dispatcher::{Command, NewShape};
 use crate::nodes::host::Host;
@@ -28,8 +29,31 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const WAITS_PER_CHANGE: u32 = 4;
 
 impl Remote {
-    /// Like [`Cluster::change_node`].
+    /// Like [`Cluster::change_node`], for a new node.
+    pub async fn add_node(
+        &self,
+        node: NewNode,
+        timeout: Duration,
+    ) -> Result<Result<ChangedNode, NodeChangeError>, RemoteError> {
+        let is_dry_run = false;
+        self.request_change(NodeChange::Add(node), is_dry_run, timeout).await
+    }
+
+    /// Like [`Cluster::change_node`], for a change that deletes the directories of a node.
     pub async fn change_node(
+        &self,
+        proof: &DeletionProof,
+        change: NodeChange,
+        is_dry_run: bool,
+        timeout: Duration,
+    ) -> Result<Result<ChangedNode, NodeChangeError>, RemoteError> {
+        if let Err(error) = proof.verify() {
+            return Ok(Err(error.into()));
+        }
+        self.request_change(change, is_dry_run, timeout).await
+    }
+
+    async fn request_change(
         &self,
         change: NodeChange,
         is_dry_run: bool,
@@ -104,7 +128,7 @@ impl Cluster {
         let mut state = self.state().with_node(node.clone());
         state.node_properties.extend((!new.properties.is_empty()).then(|| (node.id, new.properties.clone())));
         // A removal that was interrupted may have left them.
-        self.cluster_dir().delete_node(&node, state.log_dirs)?;
+        delete_node(self.cluster_dir(), &node, state.log_dirs)?;
         self.reshape(state, vec![host]).await?;
         self.log(Level::Info, &format!("added node {}", node.id));
         self.act_on(Action::Start, [node.id].into()).await;
@@ -159,7 +183,7 @@ impl Cluster {
     /// Takes a node that is down out of the cluster, and deletes its directories.
     async fn forget(&self, node: &NodeState) -> Result<(), UpError> {
         self.reshape(self.state().without_node(node.id), Vec::new()).await?;
-        self.cluster_dir().delete_node(node, self.state().log_dirs)
+        delete_node(self.cluster_dir(), node, self.state().log_dirs)
     }
 
     /// Stops a node, replaces its disk with an empty one, starts it, and waits until the cluster is ready.

@@ -18,6 +18,7 @@ use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
 
 use crate::cluster_dir::ClusterDir;
+use crate::deletion::delete_node;
 use crate::error::UpError;
 use crate::logs;
 use crate::os::open_files::Shares;
@@ -218,7 +219,7 @@ impl Host {
             return Err(UpError::NodeEnded { node: self.node.id, reason });
         }
         self.disk = None;
-        site.cluster_dir.delete_node(&self.node, site.state.log_dirs)
+        delete_node(&site.cluster_dir, &self.node, site.state.log_dirs)
     }
 
     /// Tells the node which nodes work, if that has changed. A node that is down learns it at its start.

@@ -162,17 +162,17 @@ impl PlanError {
     pub fn hint(&self) -> Option<&'static str> {
         match self {
             Self::Shrink { .. } | Self::Quorum { .. } => Some(
-                "leave out the option and use `kr dev node` while the cluster runs, or start again with --fresh",
+                "leave out the option and use `kr dev node` while the cluster runs, or delete its data with --fresh",
             ),
             Self::OnlyWhenNew { option, .. } if option.starts_with("--feature") => {
-                Some("leave out the option and use `kr feature upgrade`, or start again with --fresh")
+                Some("leave out the option and use `kr feature upgrade`, or delete its data with --fresh")
             }
             Self::LogDirs { .. }
             | Self::OnlyWhenNew { .. }
             | Self::Racks { .. }
             | Self::SecureMode { .. }
             | Self::Metadata { .. } => {
-                Some("leave out the option, use another --name, or start again with --fresh")
+                Some("leave out the option, use another --name, or delete its data with --fresh")
             }
             Self::UnknownProperty(_) => Some(
                 "list the properties with `kr broker config get 1 --all`; to skip unknown ones as Kafka does, \

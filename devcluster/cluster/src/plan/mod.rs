@@ -328,7 +328,6 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     state.log_dirs = log_dirs;
     state.profile = spec.profile.unwrap_or(state.profile);
     state.properties.extend(spec.properties.clone());
-    state.ephemeral = spec.ephemeral || state.ephemeral;
     Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }
 

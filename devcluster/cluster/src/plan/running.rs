@@ -25,12 +25,16 @@ pub struct OptionRefused {
     pub option: String,
     /// Current value: empty, or a phrase that starts with a space.
     has: String,
+    /// True if the cluster is deleted when it stops.
+    pub(crate) is_ephemeral: bool,
 }
 
 /// Rejects the first option that does not match the running cluster.
 pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
-    let refuse = |option: String, has: String| Err(OptionRefused { name: state.name.clone(), option, has });
-    if spec.fresh {
+    let refuse = |option: String, has: String| {
+        Err(OptionRefused { name: state.name.clone(), option, has, is_ephemeral: state.ephemeral })
+    };
+    if spec.fresh.is_some() {
         return refuse("--fresh".to_owned(), String::new());
     }
     if spec.ephemeral && !state.ephemeral {
@@ -232,7 +236,7 @@ mod tests {
             "cannot apply --nodes 5: cluster \"dev\" is running with 3 brokers"
         );
         assert_eq!(
-            refused(Spec { fresh: true, ..spec() }),
+            refused(Spec { fresh: Some(crate::Naming::Explicit), ..spec() }),
             "cannot apply --fresh: cluster \"dev\" is running"
         );
         for (spec, option) in [

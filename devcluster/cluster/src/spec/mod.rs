@@ -15,6 +15,7 @@ use std::str::FromStr;
 use kr_node::Profile;
 use serde::{Deserialize, Serialize};
 
+use crate::deletion::Naming;
 use crate::spec::listen::AdvertisedAddress;
 use crate::spec::scram_credential::ScramCredential;
 use crate::spec::secure_mode::{CertificateDefect, SecureMode};
@@ -101,10 +102,10 @@ pub struct Spec {
     pub learn_acls: bool,
     /// Schema registry.
     pub registry: Option<RegistryChoice>,
-    /// True if the data is deleted when the cluster ends.
+    /// True if the data is deleted when the cluster ends. Only a new cluster can be ephemeral.
     pub ephemeral: bool,
-    /// True if existing data is deleted before the start.
-    pub fresh: bool,
+    /// Request to delete existing data before the start, with the way in which the user has selected the cluster.
+    pub fresh: Option<Naming>,
     /// True if an existing cluster keeps no properties, ports, racks, profile or registry of its earlier runs.
     pub replaces_settings: bool,
     /// SCRAM credentials of a new cluster.

@@ -147,7 +147,8 @@ impl Container {
     pub fn plan(mut self, options: Spec, root: &Path) -> Result<ContainerCluster, InterchangeError> {
         let cluster_dir = ClusterDir::of(root, &options.name);
         // The start reports a state that cannot be read.
-        let existing = cluster_dir.state().ok().flatten().filter(|state| !options.fresh && !state.ephemeral);
+        let existing =
+            cluster_dir.state().ok().flatten().filter(|state| options.fresh.is_none() && !state.ephemeral);
         options.properties.iter().for_each(|(key, value)| self.settings.set(key, value, None));
 
         let has_declared_nodes = options.nodes.is_some() || !options.node_ids.is_empty();

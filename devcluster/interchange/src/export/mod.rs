@@ -46,7 +46,7 @@ pub fn export(
     let _lock = match format {
         ExportFormat::PropertiesWithData => {
             let lock = cluster_dir.lock().map_err(InterchangeError::at("lock", cluster_dir.dir()))?;
-            Some(lock.ok_or_else(|| UpError::InUse { name: state.name.clone() })?)
+            Some(lock.ok_or_else(|| UpError::in_use(cluster_dir))?)
         }
         _ => None,
     };

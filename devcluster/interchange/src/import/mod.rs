@@ -10,7 +10,9 @@ mod replicas;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use kr_devcluster::{ADMIN, AdoptedNode, AdoptedNodes, Adoption, ClusterDir, SecureMode, Spec, State};
+use kr_devcluster::{
+    ADMIN, AdoptedNode, AdoptedNodes, Adoption, ClusterDir, DeletedCluster, SecureMode, Spec, State,
+};
 use kr_kafka::features::gate;
 use kr_node::Roles;
 use kr_wire::ids::NodeId;
@@ -31,6 +33,15 @@ pub struct Import {
     adoption: Adoption,
     differences: Vec<String>,
     missing: MissingReplicas,
+}
+
+/// Result of an import.
+#[derive(Debug)]
+pub struct Imported {
+    /// Warnings for the user.
+    pub warnings: Vec<String>,
+    /// Earlier cluster that was replaced.
+    pub deleted: Option<DeletedCluster>,
 }
 
 impl Import {
@@ -75,11 +86,11 @@ impl Import {
         self.adoption.state()
     }
 
-    /// Copies the directories and creates the cluster. Returns warnings for the user.
+    /// Copies the directories and creates the cluster.
     ///
     /// # Errors
     /// Fails if a file cannot be copied. An earlier cluster with the same name is replaced only by a complete copy.
-    pub fn run(self, transfer: &Transfer) -> Result<Vec<String>, InterchangeError> {
+    pub fn run(self, transfer: &Transfer) -> Result<Imported, InterchangeError> {
         let Self { directories, log, adoption, differences: mut warnings, missing } = self;
         let nodes = &adoption.state().nodes;
         let sources_and_targets: Vec<(&LogDir, PathBuf)> = nodes
@@ -112,7 +123,7 @@ impl Import {
             }
         }
         detached.write(|node| adoption.log_dirs(node).remove(0))?;
-        adoption.finish()?;
+        let deleted = adoption.finish()?;
 
         warnings.extend(kept_users.iter().map(|user| {
             format!("the user \"{user}\" keeps the original password, so the generated client files do not work for it")
@@ -124,7 +135,7 @@ impl Import {
                 named("dynamic config", dropped)
             ));
         }
-        Ok(warnings)
+        Ok(Imported { warnings, deleted })
     }
 }
 

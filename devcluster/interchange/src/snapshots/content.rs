@@ -18,7 +18,7 @@ use crate::detach::{DetachedLog, identify, machine_configs};
 use crate::error::InterchangeError;
 use crate::metadata_log::MetadataLog;
 
-const INFO_FILE: &str = "snapshot.json";
+pub(super) const INFO_FILE: &str = "snapshot.json";
 const FORMAT: u32 = 1;
 
 /// Dynamic configs with the ports of the original brokers.

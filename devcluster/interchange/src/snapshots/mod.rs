@@ -14,4 +14,4 @@ mod recovery;
 mod store;
 
 pub use self::content::{Snapshot, SnapshotInfo};
-pub use self::store::{SnapshotDraft, Snapshots};
+pub use self::store::{NamedSnapshot, SnapshotDraft, Snapshots};

@@ -11,7 +11,7 @@ use kr_client::file_lock::LockableFile;
 use kr_devcluster::{ClusterDir, State, is_valid_name};
 use kr_log::{Disk, RealDisk};
 
-use super::content::{self, Snapshot};
+use super::content::{self, INFO_FILE, Snapshot};
 use crate::copy::{Transfer, create_dir};
 use crate::error::InterchangeError;
 
@@ -19,6 +19,28 @@ use crate::error::InterchangeError;
 #[derive(Clone, Debug)]
 pub struct Snapshots {
     dir: PathBuf,
+}
+
+/// Proof that the user has named a snapshot, which may thus be deleted or replaced. It is not valid for a later snapshot
+/// with the same name.
+#[derive(Debug, PartialEq, Eq)]
+pub struct NamedSnapshot {
+    name: String,
+    dir: PathBuf,
+    /// Content of the file with the time and the origin. A damaged snapshot may have none.
+    description: Option<Vec<u8>>,
+}
+
+impl NamedSnapshot {
+    /// Returns its directory.
+    pub fn dir(&self) -> &Path {
+        &self.dir
+    }
+
+    /// Returns the name of the cluster that it was saved from, if that can be read.
+    pub fn cluster(&self) -> Option<String> {
+        State::read(&self.dir).ok().flatten().map(|state| state.name)
+    }
 }
 
 /// Snapshot that has no name yet. Dropping it deletes its files.
@@ -83,6 +105,26 @@ impl Snapshots {
         })
     }
 
+    /// Returns the proof for a snapshot that the user has named.
+    ///
+    /// # Errors
+    /// Fails if the snapshot does not exist.
+    pub fn named(&self, name: &str) -> Result<NamedSnapshot, InterchangeError> {
+        let dir = self.existing(name)?;
+        let description = fs::read(dir.join(INFO_FILE)).ok();
+        Ok(NamedSnapshot { name: name.to_owned(), dir, description })
+    }
+
+    /// Takes the exclusive lock to change what has this name. Fails if that is a snapshot, and `proof` is not for it.
+    fn lock_name(&self, name: &str, proof: Option<&NamedSnapshot>) -> Result<File, InterchangeError> {
+        let lock = self.lock(File::lock)?;
+        if self.named(name).is_ok_and(|present| Some(&present) != proof) {
+            let reason = format!("another process has just saved a snapshot \"{name}\"");
+            return Err(InterchangeError::refused(reason, "check it with `kr dev snapshot list`"));
+        }
+        Ok(lock)
+    }
+
     /// Begins a snapshot, and deletes what killed processes have left.
     ///
     /// # Errors
@@ -108,10 +150,10 @@ impl Snapshots {
     /// Deletes a snapshot, after the restores that are reading snapshots. Clusters that began with it keep their data.
     ///
     /// # Errors
-    /// Fails if it does not exist, or cannot be deleted.
-    pub fn delete(&self, name: &str) -> Result<(), InterchangeError> {
-        self.existing(name)?;
-        let _names = self.lock(File::lock)?;
+    /// Fails if it was saved again in the meantime, or cannot be deleted.
+    pub fn delete(&self, snapshot: NamedSnapshot) -> Result<(), InterchangeError> {
+        let name = &snapshot.name;
+        let _names = self.lock_name(name, Some(&snapshot))?;
         self.discard(&self.old(name))?;
         self.discard(&self.dir.join(name))
     }
@@ -162,23 +204,18 @@ impl SnapshotDraft {
         Ok(self)
     }
 
-    /// Makes the copy durable and gives it a valid name. With `replaces`, it takes the place of a snapshot with this name.
+    /// Makes the copy durable and gives it a valid name. It takes the place of `earlier`, which has this name.
     ///
     /// # Errors
     /// Fails if the name is taken, or the directory cannot be written.
-    pub fn commit(mut self, name: &str, replaces: bool) -> Result<(), InterchangeError> {
+    pub fn commit(mut self, name: &str, earlier: Option<NamedSnapshot>) -> Result<(), InterchangeError> {
         let (state, origin) = self.origin.take().expect("the cluster is copied first");
         content::describe(state, &origin, &self.dir)?;
         let snapshots = &self.snapshots;
         let disk = RealDisk::default();
         disk.sync_all(&self.dir).map_err(InterchangeError::at("write", &self.dir))?;
 
-        let _names = snapshots.lock(File::lock)?;
-        if !replaces && snapshots.path(name).is_some() {
-            let reason = format!("another process has just saved a snapshot \"{name}\"");
-            return Err(InterchangeError::refused(reason, "choose another name"));
-        }
-
+        let _names = snapshots.lock_name(name, earlier.as_ref())?;
         let target = snapshots.dir.join(name);
         let old = snapshots.old(name);
         let failed = InterchangeError::at("write", &target);

@@ -213,7 +213,7 @@ async fn existing_cluster_is_replaced_only_on_request_and_after_a_complete_copy(
         .await
         .unwrap();
     let (state, before) = (original.state(), files(original.copy().dir()));
-    let replace = || Spec { fresh: true, ..Spec::named("copy") };
+    let replace = || Spec { fresh: Some(kr_devcluster::Naming::Explicit), ..Spec::named("copy") };
     assert!(original.import(&dirs, spec(), false).await.unwrap_err().to_string().contains("exists"));
     let own = original.import(&[original.copy().dir().to_owned()], replace(), false).await;
     assert!(own.unwrap_err().to_string().contains("overlaps"));

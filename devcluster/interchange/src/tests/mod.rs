@@ -159,7 +159,10 @@ impl Original {
         spec: Spec,
         force: bool,
     ) -> Result<Vec<String>, InterchangeError> {
-        Import::check(dirs, &self.root(), &spec, force).await?.run(&Transfer::default())
+        Import::check(dirs, &self.root(), &spec, force)
+            .await?
+            .run(&Transfer::default())
+            .map(|imported| imported.warnings)
     }
 
     /// Returns the error of an import without `--force`, after checking that it left nothing behind.

@@ -16,14 +16,17 @@ async fn saved() -> (Original, Snapshots) {
 }
 
 fn save(original: &Original, transfer: &Transfer, replaces: bool) -> Result<(), InterchangeError> {
-    Snapshots::of(&original.root()).draft()?.copy(&original.copy(), transfer)?.commit("base", replaces)
+    let snapshots = Snapshots::of(&original.root());
+    let earlier = if replaces { Some(snapshots.named("base")?) } else { None };
+    snapshots.draft()?.copy(&original.copy(), transfer)?.commit("base", earlier)
 }
 
 async fn restore(original: &Original, spec: Spec, transfer: &Transfer) -> Result<(), InterchangeError> {
     let snapshot = Snapshots::of(&original.root()).open("base")?;
     let adoption = snapshot.begin_restore(&original.root(), &spec).await?;
     snapshot.restore(&adoption, transfer)?;
-    Ok(adoption.finish()?)
+    adoption.finish()?;
+    Ok(())
 }
 
 fn interrupted() -> Transfer {
@@ -61,7 +64,9 @@ async fn interrupted_save_and_restore_change_nothing() {
     let before = files(&original.root());
     assert!(matches!(save(&original, &interrupted(), true), Err(InterchangeError::Interrupted)));
     assert!(save(&original, &Transfer::default(), false).is_err(), "the name is taken");
-    for spec in [Spec { fresh: true, ..Spec::named("copy") }, Spec::named("second")] {
+    for spec in
+        [Spec { fresh: Some(kr_devcluster::Naming::Explicit), ..Spec::named("copy") }, Spec::named("second")]
+    {
         assert!(matches!(restore(&original, spec, &interrupted()).await, Err(InterchangeError::Interrupted)));
     }
     assert!(files(&original.root()) == before);
@@ -73,8 +78,19 @@ async fn snapshot_with_a_missing_file_is_refused() {
     fs::remove_file(snapshots.path("base").unwrap().join("node-5/orders-0").join(SEGMENT)).unwrap();
     let error = restore(&original, Spec::named("second"), &Transfer::default()).await.unwrap_err();
     assert!(error.to_string().starts_with("cannot use snapshot \"base\": its files have"), "{error}");
-    snapshots.delete("base").unwrap();
+    snapshots.delete(snapshots.named("base").unwrap()).unwrap();
     assert_eq!(snapshots.names().unwrap(), [""; 0]);
+}
+
+#[tokio::test]
+async fn snapshot_that_was_saved_again_after_it_was_named_is_kept() {
+    let (original, snapshots) = saved().await;
+    let named = snapshots.named("base").unwrap();
+    fs::write(original.copy().dir().join("node-5/orders-0").join(SEGMENT), [2; 80]).unwrap();
+    save(&original, &Transfer::default(), true).unwrap();
+
+    assert!(snapshots.delete(named).unwrap_err().to_string().contains("another process has just saved"));
+    assert_eq!(snapshots.names().unwrap(), ["base"]);
 }
 
 #[tokio::test]

@@ -1,0 +1,337 @@
+//! Deletion and replacement of the data of a cluster. No other file of this crate removes data.
+//!
+//! [`delete`] takes a [`DeletionProof`], and there are three ways to get one: the user has named the cluster without
+//! ambiguity, the cluster was created as an ephemeral one, or the directory has no data yet.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::{fmt, fs, io};
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster_dir::{ClusterDir, ClusterLock, LOCK, LOGS, PROCESS_LOG};
+use crate::error::UpError;
+use crate::state_file::{self, NodeState, State};
+use crate::up;
+
+/// Names of the staging directory while the old content is deleted, and while its entries are moved. With their suffix,
+/// a leftover does not prevent a new cluster.
+const COMPLETE: &str = "complete.tmp";
+const MOVING: &str = "moving.tmp";
+
+/// Way in which the user has selected a cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Naming {
+    /// An option or a variable names the cluster.
+    Explicit,
+    /// The command has chosen the cluster. The user may mean any cluster with one of these names.
+    Implied(BTreeSet<String>),
+}
+
+impl Naming {
+    /// Adds clusters that the user may mean, unless the name is explicit.
+    #[must_use]
+    pub fn with_candidates(mut self, names: impl IntoIterator<Item = String>) -> Self {
+        if let Self::Implied(candidates) = &mut self {
+            candidates.extend(names);
+        }
+        self
+    }
+}
+
+/// Proof that the data of one cluster may be deleted.
+#[derive(Debug)]
+pub struct DeletionProof {
+    cluster_dir: ClusterDir,
+    subject: Subject,
+}
+
+/// Data that a proof is valid for.
+#[derive(Debug)]
+enum Subject {
+    /// The cluster with this id. There is no id without a readable state file.
+    Cluster(Option<String>),
+    /// Everything that the holder of the lock has put into a directory without data.
+    OwnFiles,
+}
+
+impl DeletionProof {
+    /// Returns the proof for a cluster that the user has selected.
+    ///
+    /// # Errors
+    /// Fails if the cluster exists, and the user may mean another one that exists too.
+    pub fn from_naming(cluster_dir: &ClusterDir, naming: &Naming) -> Result<Self, UpError> {
+        if let Naming::Implied(candidates) = naming
+            && cluster_dir.holds_state()
+        {
+            let mut names = candidates.clone();
+            names.retain(|name| ClusterDir::of(cluster_dir.root(), name).holds_state());
+            names.insert(cluster_dir.name());
+            if names.len() > 1 {
+                return Err(UpError::Ambiguous { names: names.into_iter().collect() });
+            }
+        }
+        Ok(Self { cluster_dir: cluster_dir.clone(), subject: Subject::Cluster(cluster_id(cluster_dir)) })
+    }
+
+    /// Returns the proof for a cluster that was created to be deleted when it ends. No other cluster becomes ephemeral.
+    pub(crate) fn from_ephemeral(cluster_dir: &ClusterDir, state: &State) -> Option<Self> {
+        let subject = Subject::Cluster(Some(state.cluster_id.clone()));
+        state.ephemeral.then(|| Self { cluster_dir: cluster_dir.clone(), subject })
+    }
+
+    /// Returns the proof for a directory that has neither a cluster nor foreign files. The caller keeps the lock.
+    pub(crate) fn from_unused(cluster_dir: &ClusterDir, _lock: &ClusterLock) -> Option<Self> {
+        let is_unused = matches!(cluster_dir.holds_foreign_files(), Ok(None));
+        is_unused.then(|| Self { cluster_dir: cluster_dir.clone(), subject: Subject::OwnFiles })
+    }
+
+    /// Returns the directory of the cluster.
+    pub fn cluster_dir(&self) -> &ClusterDir {
+        &self.cluster_dir
+    }
+
+    /// Checks that the directory still has the cluster that the proof was made for, for example after a question.
+    ///
+    /// # Errors
+    /// Fails if another cluster has taken its name.
+    pub fn verify(&self) -> Result<(), UpError> {
+        match (&self.subject, cluster_id(&self.cluster_dir)) {
+            (Subject::Cluster(expected), Some(found)) if expected.as_ref() != Some(&found) => {
+                Err(UpError::Recreated { name: self.cluster_dir.name() })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Deletes the directory of a stopped cluster.
+    ///
+    /// # Errors
+    /// Fails if the cluster runs or was recreated, or a file cannot be deleted.
+    pub async fn delete_cluster(self) -> Result<(), UpError> {
+        let lock = up::lock(&self.cluster_dir, &self.cluster_dir.name()).await?;
+        let lock = lock.ok_or_else(|| UpError::in_use(&self.cluster_dir))?;
+        delete(&self, &lock, Deletion::Directory).map(drop)
+    }
+}
+
+fn cluster_id(cluster_dir: &ClusterDir) -> Option<String> {
+    // A cluster whose state cannot be read can still be deleted by its name.
+    cluster_dir.state().ok().flatten().map(|state| state.cluster_id)
+}
+
+/// Cluster whose data was deleted. Its text is a message for the user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeletedCluster {
+    /// Name of the cluster.
+    pub name: String,
+    dir: PathBuf,
+}
+
+impl fmt::Display for DeletedCluster {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "deleted the earlier data of cluster \"{}\" in {}", self.name, self.dir.display())
+    }
+}
+
+/// Extent of a deletion.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Deletion {
+    /// The directory with its content.
+    Directory,
+    /// Everything except the lock, and the file that a background process writes to.
+    Content,
+    /// Like `Content`, and the content of [`ClusterDir::staging`] takes its place. If the process is killed, the next
+    /// holder of the lock finds either the old or the new content.
+    Replacement,
+}
+
+/// Deletes or replaces the data of a cluster. Returns the cluster, unless the directory had none.
+pub(crate) fn delete(
+    proof: &DeletionProof,
+    _lock: &ClusterLock,
+    deletion: Deletion,
+) -> Result<Option<DeletedCluster>, UpError> {
+    proof.verify()?;
+    let cluster_dir = &proof.cluster_dir;
+    let dir = cluster_dir.dir();
+    let deleted =
+        cluster_dir.holds_state().then(|| DeletedCluster { name: cluster_dir.name(), dir: dir.to_owned() });
+
+    cluster_dir.remove_control_socket();
+    match deletion {
+        Deletion::Directory => {
+            ignore_missing(fs::remove_dir_all(dir)).map_err(|source| UpError::disk("remove", dir, source))?
+        }
+        Deletion::Content => wipe(cluster_dir, &[]).map_err(|source| UpError::disk("empty", dir, source))?,
+        Deletion::Replacement => fs::rename(cluster_dir.staging(), dir.join(COMPLETE))
+            .and_then(|()| finish_replacement(cluster_dir))
+            .map_err(|source| UpError::disk("write", dir, source))?,
+    }
+    Ok(deleted)
+}
+
+/// Completes a replacement that [`delete`] has begun, possibly in a process that was killed. The caller holds the lock.
+pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
+    let dir = cluster_dir.dir();
+    let complete = dir.join(COMPLETE);
+    let moving = dir.join(MOVING);
+    if complete.exists() {
+        wipe(cluster_dir, &[COMPLETE, state_file::FILE_NAME])?;
+        fs::rename(complete, &moving)?;
+    }
+
+    if moving.exists() {
+        let mut names: Vec<_> =
+            fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
+        // Without the state file, the other entries would look like foreign files.
+        names.sort_by_key(|name| name != state_file::FILE_NAME);
+        names.iter().try_for_each(|name| fs::rename(moving.join(name), dir.join(name)))?;
+        fs::remove_dir(moving)?;
+    }
+
+    discard_staging(cluster_dir);
+    Ok(())
+}
+
+/// Deletes content that has not become that of the cluster. Errors are ignored, because it only takes space.
+pub(crate) fn discard_staging(cluster_dir: &ClusterDir) {
+    let _ = fs::remove_dir_all(cluster_dir.staging());
+}
+
+/// Cleans up after a start that has not created a cluster: deletes the files of [`ClusterDir::create`] and
+/// [`ClusterDir::lock`], and the directory if it has no other content. Errors are ignored, because these files do no harm.
+pub(crate) fn vacate(cluster_dir: &ClusterDir, lock: &ClusterLock) {
+    if let Some(proof) = DeletionProof::from_unused(cluster_dir, lock) {
+        let _ = delete(&proof, lock, Deletion::Directory);
+    } else if !cluster_dir.holds_state() {
+        let log = cluster_dir.logs().join(PROCESS_LOG);
+        if fs::metadata(&log).is_ok_and(|log| log.len() == 0) {
+            let _ = fs::remove_file(log);
+        }
+        let _ = fs::remove_dir(cluster_dir.logs());
+        let _ = fs::remove_file(cluster_dir.dir().join(LOCK));
+    }
+}
+
+/// Deletes the log directories of a node that is down. Each is renamed first, so a node never finds a part of one.
+///
+/// This runs in the supervisor. The process that asks for it needs the proof; see [`crate::Remote::change_node`].
+pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: u32) -> Result<(), UpError> {
+    let trash = cluster_dir.dir().join("deleted.tmp");
+    let _ = fs::remove_dir_all(&trash);
+    for name in node.log_dir_names(log_dirs) {
+        let dir = cluster_dir.dir().join(name);
+        let deleted = fs::rename(&dir, &trash).and_then(|()| fs::remove_dir_all(&trash));
+        ignore_missing(deleted).map_err(|source| UpError::disk("delete", &dir, source))?;
+    }
+    Ok(())
+}
+
+/// Deletes the entries of [`Deletion::Content`], except those with the names in `kept`.
+fn wipe(cluster_dir: &ClusterDir, kept: &[&str]) -> io::Result<()> {
+    remove_all_but(cluster_dir.dir(), &[&[LOCK, LOGS], kept].concat())?;
+    remove_all_but(&cluster_dir.logs(), &[PROCESS_LOG])
+}
+
+/// Deletes the content of a directory except the names in `kept`.
+fn remove_all_but(dir: &Path, kept: &[&str]) -> io::Result<()> {
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        if kept.iter().any(|kept| entry.file_name() == *kept) {
+            continue;
+        }
+        if entry.file_type()?.is_dir() {
+            fs::remove_dir_all(entry.path())?;
+        } else {
+            fs::remove_file(entry.path())?;
+        }
+    }
+    Ok(())
+}
+
+fn ignore_missing(outcome: io::Result<()>) -> io::Result<()> {
+    match outcome {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_node::Profile;
+
+    use super::*;
+
+    fn stopped_cluster(root: &Path, name: &str, id: &str) -> ClusterDir {
+        let cluster_dir = ClusterDir::of(root, name);
+        cluster_dir.create().unwrap();
+        State::new(name.to_owned(), id.to_owned(), Profile::Fast, false).write(cluster_dir.dir()).unwrap();
+        cluster_dir
+    }
+
+    #[test]
+    fn implied_name_is_a_proof_unless_another_candidate_exists() {
+        let root = tempfile::tempdir().unwrap();
+        let dev = stopped_cluster(root.path(), "dev", "a");
+        stopped_cluster(root.path(), "other", "b");
+        let implied = Naming::Implied(["dev", "shop"].map(str::to_owned).into());
+        assert!(DeletionProof::from_naming(&dev, &implied).is_ok());
+
+        stopped_cluster(root.path(), "shop", "c");
+        let error = DeletionProof::from_naming(&dev, &implied).unwrap_err();
+        assert_eq!(error.hint().unwrap(), "repeat with --name dev or --name shop");
+        assert!(DeletionProof::from_naming(&dev, &Naming::Explicit).is_ok());
+        assert!(DeletionProof::from_naming(&ClusterDir::of(root.path(), "new"), &implied).is_ok());
+    }
+
+    #[tokio::test]
+    async fn proof_does_not_delete_a_later_cluster_with_the_same_name() {
+        let root = tempfile::tempdir().unwrap();
+        let dev = stopped_cluster(root.path(), "dev", "first");
+        let proof = DeletionProof::from_naming(&dev, &Naming::Explicit).unwrap();
+        stopped_cluster(root.path(), "dev", "second");
+
+        assert!(matches!(proof.delete_cluster().await, Err(UpError::Recreated { .. })));
+        assert!(dev.holds_state());
+
+        DeletionProof::from_naming(&dev, &Naming::Explicit).unwrap().delete_cluster().await.unwrap();
+        assert!(!dev.dir().exists());
+    }
+
+    #[test]
+    fn vacate_removes_only_its_own_files() {
+        let root = tempfile::tempdir().unwrap();
+        let cluster_dir = ClusterDir::of(root.path(), "dev");
+        let occupy = || {
+            cluster_dir.create().unwrap();
+            cluster_dir.process_log().unwrap();
+            cluster_dir.lock().unwrap().unwrap()
+        };
+        vacate(&cluster_dir, &occupy());
+        assert!(!cluster_dir.dir().exists());
+
+        fs::create_dir(cluster_dir.dir()).unwrap();
+        fs::write(cluster_dir.dir().join("notes.txt"), "mine").unwrap();
+        vacate(&cluster_dir, &occupy());
+        let names = fs::read_dir(cluster_dir.dir()).unwrap().map(|entry| entry.unwrap().file_name());
+        assert_eq!(names.collect::<Vec<_>>(), ["notes.txt"]);
+    }
+
+    #[test]
+    fn deletion_of_the_content_keeps_the_lock() {
+        let root = tempfile::tempdir().unwrap();
+        let cluster_dir = stopped_cluster(root.path(), "dev", "a");
+        let lock = cluster_dir.lock().unwrap().unwrap();
+        fs::create_dir(cluster_dir.dir().join("node-1")).unwrap();
+        fs::write(cluster_dir.logs().join("node-1.log"), "").unwrap();
+        assert!(DeletionProof::from_unused(&cluster_dir, &lock).is_none());
+
+        let proof = DeletionProof::from_naming(&cluster_dir, &Naming::Explicit).unwrap();
+        assert_eq!(delete(&proof, &lock, Deletion::Content).unwrap().unwrap().name, "dev");
+
+        assert!(DeletionProof::from_unused(&cluster_dir, &lock).is_some());
+        assert!(cluster_dir.is_running());
+        assert_eq!(fs::read_dir(cluster_dir.logs()).unwrap().count(), 0);
+    }
+}
