@@ -48,7 +48,7 @@ use kafka_scripts::Invocation;
 use output::{ViewOptions, schemas, watch_option};
 use parse::guess::Guess;
 use parse::piped_names::{self, ExpandedLine};
-use parse::{complete, output_schema, pasted_comment, tree};
+use parse::{complete, mistyped_secret, output_schema, pasted_comment, tree};
 use syntax::help;
 
 pub use error::{CliError, Exit};
@@ -271,7 +271,11 @@ fn typed_words(args: &[OsString]) -> Vec<String> {
 }
 
 fn usage_error(error: &clap::Error, words: &[String]) -> String {
-    let mut text = error.to_string();
+    if let Some(text) = mistyped_secret::surplus_password(error, words) {
+        return text;
+    }
+
+    let mut text = mistyped_secret::hide(error, words);
     if let Some(cause) = std::error::Error::source(error).filter(|cause| cause.is::<ParseIntError>()) {
         text = text.replace(&cause.to_string(), "use a whole number, such as 1000");
     }

@@ -48,6 +48,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use kr_client::options::secret::redact_argument;
 use kr_client::options::{Address, Secret, properties};
 use kr_client::safety::Operation;
 use kr_health::Expectations;
@@ -674,8 +675,8 @@ impl Layers<'_> {
         }
 
         for flag in &self.global.properties {
-            let Some((key, value)) = flag.split_once('=') else {
-                return Err(CliError::usage(format!("-X {flag} is not KEY=VALUE")));
+            let Some((key, value)) = secrets::split_pair(flag) else {
+                return Err(CliError::usage(format!("-X {} is not KEY=VALUE", redact_argument(flag))));
             };
             let key = key.trim().to_owned();
             let value = value.to_owned();

@@ -17,7 +17,7 @@
 
 use std::path::{Path, PathBuf};
 
-use kr_client::options::secret::{HIDDEN, redact};
+use kr_client::options::secret::{HIDDEN, redact, redact_argument, redact_command};
 use kr_client::options::{jaas, properties};
 use kr_ops::error::Kind;
 use kr_text::{document, file};
@@ -83,15 +83,7 @@ impl SecretReference {
             let within = key.map(|key| format!("#{key}")).unwrap_or_default();
             return format!("file:{}{within}", replace(&path).display());
         }
-        if key != "sasl.jaas.config" {
-            return value.to_owned();
-        }
-
-        let Ok(entry) = jaas::parse(value) else { return value.to_owned() };
-        let option =
-            |(name, value): &(String, String)| (name.clone(), Self::with_paths(name, value, replace));
-        let options: Vec<(String, String)> = entry.options.iter().map(option).collect();
-        if options == entry.options { value.to_owned() } else { jaas::write(&entry.module, &options) }
+        with_jaas_options(key, value, |name, value| Self::with_paths(name, value, replace))
     }
 }
 
@@ -103,7 +95,7 @@ pub fn is_literal(key: &str, value: &str) -> bool {
     }
     if !key.ends_with("sasl.jaas.config") {
         // A command is the way to keep a secret out of the configuration.
-        return properties::is_secret(key) || !key.ends_with(".command") && redact(value) != value;
+        return properties::is_secret(key) || !properties::is_command(key) && redact(value) != value;
     }
     // A login module may contain no secrets, or only references. An invalid one is treated as a secret.
     jaas::parse(value).map_or(true, |entry| {
@@ -114,13 +106,41 @@ pub fn is_literal(key: &str, value: &str) -> bool {
     })
 }
 
+/// Splits `KEY=VALUE`. In `ssl.key.password:a=b`, the sign is a part of a secret, so this is no pair.
+pub(crate) fn split_pair(text: &str) -> Option<(&str, &str)> {
+    text.split_once('=').filter(|(key, _)| redact_argument(key.trim()) == key.trim())
+}
+
 /// Returns the value of a property without its secrets.
 pub fn shown(key: &str, value: &str) -> String {
     match is_literal(key, value) {
         true if properties::is_secret(key) => HIDDEN.to_owned(),
         true => redact(value).into_owned(),
-        false => value.to_owned(),
+        false => with_redacted_commands(key, value),
     }
+}
+
+/// Returns the value of a property without the secrets in its commands, such as that of `sshpass -p`.
+pub(crate) fn with_redacted_commands(key: &str, value: &str) -> String {
+    if let Some(SecretReference::Command(command)) = SecretReference::parse(value) {
+        return format!("cmd:{}", redact_command(&command));
+    }
+    if properties::is_command(key) {
+        return redact_command(value).into_owned();
+    }
+    with_jaas_options(key, value, with_redacted_commands)
+}
+
+/// Replaces the value of each option if a property is a JAAS entry. `replace` gets the name and the value.
+fn with_jaas_options(key: &str, value: &str, replace: impl Fn(&str, &str) -> String) -> String {
+    if key != "sasl.jaas.config" {
+        return value.to_owned();
+    }
+
+    let Ok(entry) = jaas::parse(value) else { return value.to_owned() };
+    let option = |(name, value): &(String, String)| (name.clone(), replace(name, value));
+    let options: Vec<(String, String)> = entry.options.iter().map(option).collect();
+    if options == entry.options { value.to_owned() } else { jaas::write(&entry.module, &options) }
 }
 
 /// Environment for resolving secrets.

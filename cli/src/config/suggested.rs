@@ -5,7 +5,7 @@ use kr_health::ContextCommand;
 use kr_text::shell::{option, word};
 
 use super::Config;
-use super::secrets::SecretReference;
+use super::secrets::{SecretReference, with_redacted_commands};
 use crate::args::GlobalArgs;
 
 /// Suggested name of a new context.
@@ -72,7 +72,9 @@ pub(crate) fn cluster_options(global: &GlobalArgs) -> String {
         ("--command-config", global.command_config.as_ref().map(|path| path.display().to_string())),
     ];
     let properties = global.properties.iter().map(|property| ("-X", repeatable(property)));
-    let tunnel = global.tunnel_options().map(|option| (option.flag, Some(option.value)));
+    let tunnel = global
+        .tunnel_options()
+        .map(|option| (option.flag, Some(with_redacted_commands(option.property, &option.value))));
     let options = given.into_iter().chain(properties).chain(tunnel);
     options.filter_map(|(name, value)| Some(format!(" {}", option(name, &value?)))).collect()
 }
@@ -87,5 +89,5 @@ fn repeatable(property: &str) -> Option<String> {
     }
     properties::find(key)
         .filter(|known| known.has_effect() && known.role().is_none())
-        .map(|_| property.to_owned())
+        .map(|_| format!("{key}={}", with_redacted_commands(key, value)))
 }

@@ -2,6 +2,7 @@
 
 pub mod complete;
 pub(crate) mod guess;
+pub(crate) mod mistyped_secret;
 pub(crate) mod output_schema;
 pub(crate) mod pasted_comment;
 pub(crate) mod piped_names;

@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Args;
 use kr_client::ErrorCode;
 use kr_client::admin::{ConfigEdit, ConfigOp};
+use kr_kafka::secrets::redact_argument;
 use kr_ops::manifest::config_value::in_kafkas_unit;
 use kr_ops::report::Failure;
 
 use crate::config::property_file;
+use crate::config::secrets::split_pair;
 use crate::context::Context;
 use crate::declaration::Names;
 use crate::error::CliError;
@@ -42,8 +44,14 @@ impl PairFileArgs {
 
 /// Parses `KEY=VALUE`. The value may contain equals signs and may be empty.
 pub fn key_value(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text.split_once('=').ok_or_else(|| format!("`{text}` is not KEY=VALUE"))?;
+    let (key, value) =
+        split_pair(text).ok_or_else(|| format!("`{}` is not KEY=VALUE", redact_argument(text)))?;
     Ok((key.to_owned(), value.to_owned()))
+}
+
+/// Parses a key to remove. Rejects one with a secret value, which the output and the journal would have.
+pub fn key_to_unset(text: &str) -> Result<String, &'static str> {
+    if redact_argument(text) == text { Ok(text.to_owned()) } else { Err("unset takes only keys") }
 }
 
 /// Returns an error if a key is given twice with different values.

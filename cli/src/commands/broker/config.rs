@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigOp, ConfigTarget};
+use kr_kafka::secrets::redact_argument;
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
-use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_value};
+use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_to_unset, key_value};
 use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
@@ -113,7 +114,7 @@ pub struct SetArgs {
 #[derive(Debug, Args)]
 pub struct UnsetArgs {
     /// Broker id (not with --default), then keys
-    #[arg(value_name = "[ID] KEY", required = true)]
+    #[arg(value_name = "[ID] KEY", required = true, value_parser = key_to_unset)]
     #[arg(add = Names::AnyOf(&[Names::BROKERS, Names::BrokerConfigs]), add = Dash::AsTyped)]
     given: Vec<String>,
     #[command(flatten)]
@@ -188,7 +189,7 @@ fn split_target(given: &[String], is_default: bool) -> Result<(ConfigTarget, &[S
         rest if is_default => (ConfigTarget::BrokerDefault, rest),
         [id, rest @ ..] => {
             let id = id.parse().map_err(|_| {
-                CliError::usage(format!("\"{id}\" is not a broker id"))
+                CliError::usage(format!("\"{}\" is not a broker id", redact_argument(id)))
                     .hint("put a broker id first, or use --default for all brokers")
             })?;
             (ConfigTarget::Broker(NodeId(id)), rest)

@@ -3,7 +3,7 @@
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_ops::config::entity::Entity;
 
-use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_value};
+use crate::change::resource_configs::pairs::{PairFileArgs, edits, key_to_unset, key_value};
 use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
 
@@ -99,7 +99,7 @@ pub struct UnsetArgs {
     #[arg(value_name = "ENTITY", add = ENTITIES, add = Dash::AsTyped)]
     entity: Entity,
     /// Keys to remove
-    #[arg(value_name = "KEY", required = true, add = KEYS, add = Dash::AsTyped)]
+    #[arg(value_name = "KEY", required = true, value_parser = key_to_unset, add = KEYS, add = Dash::AsTyped)]
     keys: Vec<String>,
     #[command(flatten)]
     change: ChangeArgs,

@@ -16,8 +16,8 @@ use std::path::PathBuf;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command};
-use kr_client::options::properties::is_secret;
-use kr_kafka::secrets::redact;
+use kr_client::options::properties::{is_command, is_secret};
+use kr_kafka::secrets::{has_secret_url, redact, redact_argument, redact_command};
 use kr_text::shell;
 
 use crate::parse::tree;
@@ -30,6 +30,9 @@ pub(crate) use scripts::{is_only_run, script_flag_hint};
 const STEPS_MAX: usize = 100;
 /// Maximum number of command lines in a hint.
 const SUGGESTIONS_MAX: usize = 3;
+
+/// Option whose value is a shell command.
+const PROXY_COMMAND: &str = "--proxy-command";
 
 const VALUES_ON_STDIN: &str =
     "`kr produce TOPIC` reads one value from each line of standard input, or of a file";
@@ -126,7 +129,7 @@ impl Guess {
         }
 
         let words = whole(&line);
-        let shown = words.iter().fold("kr".to_owned(), |line, word| format!("{line} {}", shown_word(word)));
+        let shown = shown_line(&words);
         match parse(&words).as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg))) {
             Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => self.lines.push(shown),
             Err((ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing)))) => {
@@ -170,13 +173,37 @@ fn help_hint(line: &SplitLine<'_>) -> String {
     format!("list the {items} with `kr {path}--help`")
 }
 
-/// Quotes a word, and hides the value of a secret property.
+/// Returns a command line as a shell reads it, without its secrets.
+fn shown_line(words: &[String]) -> String {
+    let mut line = "kr".to_owned();
+    let mut previous = "";
+    for word in words {
+        let shown =
+            if previous == PROXY_COMMAND { shell::word(&redact_command(word)) } else { shown_word(word) };
+        line = format!("{line} {shown}");
+        previous = word;
+    }
+    line
+}
+
+/// Quotes a word, and hides the secrets of a property, a command or a URL.
 fn shown_word(word: &str) -> String {
-    let key = word.strip_prefix("--property=").or_else(|| word.strip_prefix("-X")).unwrap_or(word);
-    match key.split_once('=') {
-        Some((key, value)) if is_secret(key) || redact(value) != value => {
-            shell::word(&word[..word.len() - value.len()]) + "SECRET"
+    let pair = word.strip_prefix("--property=").or_else(|| word.strip_prefix("-X")).unwrap_or(word);
+    let before = |value: &str| word[..word.len() - value.len()].to_owned();
+    // A name without a dot may be that of a topic, as in `secrets:3`.
+    let is_mistyped = pair
+        .split_once([':', ' '])
+        .is_some_and(|(key, _)| key.contains('.') && !key.contains('=') && is_secret(key));
+
+    match pair.split_once('=') {
+        _ if is_mistyped => shell::word(&redact_argument(word)),
+        Some((key, value)) if is_command(key) || key == PROXY_COMMAND => {
+            shell::word(&format!("{}{}", before(value), redact_command(value)))
         }
+        Some((key, value)) if is_secret(key) || redact(value) != value => {
+            shell::word(&before(value)) + "SECRET"
+        }
+        _ if has_secret_url(word) => shell::word(&redact(word)),
         _ => shell::word(word),
     }
 }

@@ -61,6 +61,11 @@ pub fn is_secret(name: &str) -> bool {
     find(name).map_or_else(|| secret::is_secret_name(name), |property| property.is_secret)
 }
 
+/// Returns true if the value of a property is a shell command.
+pub fn is_command(name: &str) -> bool {
+    name.ends_with(".command")
+}
+
 impl Property {
     /// Returns all names of the property.
     pub fn names(&self) -> impl Iterator<Item = &'static str> {
@@ -107,8 +112,10 @@ impl Options {
     pub fn set_property(&mut self, key: &str, value: &str) -> Result<(), OptionsError> {
         let unknown = || OptionsError::Unknown { key: key.to_owned() };
         let property = find(key).ok_or_else(unknown)?;
-        let shown = || {
-            if property.is_secret { secret::HIDDEN.to_owned() } else { secret::redact(value).into_owned() }
+        let shown = || match property.is_secret {
+            true => secret::HIDDEN.to_owned(),
+            false if is_command(key) => secret::redact_command(value).into_owned(),
+            false => secret::redact(value).into_owned(),
         };
         property.apply(self, key, value).map_err(|wrong| match wrong {
             InvalidValue::Wanted(wanted) => {

@@ -3,7 +3,8 @@
 use std::fmt;
 
 pub use kr_kafka::secrets::{
-    HIDDEN, is_secret_name, masked_setting, redact, secrets_of_setting, shown_config,
+    HIDDEN, is_secret_name, masked_setting, redact, redact_argument, redact_command, secrets_of_setting,
+    shown_config,
 };
 
 /// Secret text. `Debug` does not show it, there is no `Display`, and no error of this crate contains it.

@@ -6,10 +6,13 @@
 //! |---|---|---|
 //! | config of a broker | unless its key is known to be harmless | [`is_secret_config`] |
 //! | setting of a connector | if its name or its plugin indicates a secret | [`masked_setting`] |
-//! | any text | logins, secret parameters and private keys | [`redact`] |
+//! | shell command | values of secret options and variables | [`redact_command`] |
+//! | argument in an error | everything after a secret name | [`redact_argument`] |
+//! | any text | logins, secret parameters, paths of known webhooks and private keys | [`redact`] |
 //!
 //! A reference to a config provider, such as `${file:/secrets:password}`, is no secret.
 
+mod command_line;
 mod configs;
 mod names;
 mod references;
@@ -18,6 +21,7 @@ mod settings;
 mod tests;
 mod text;
 
+pub use command_line::{redact_argument, redact_command};
 pub use configs::{has_secret_url, is_harmless_config, is_password_config, is_secret_config, shown_config};
 pub use names::{is_secret_jaas_option, is_secret_name};
 pub use settings::{masked_setting, secrets_of_setting};

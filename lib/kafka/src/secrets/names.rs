@@ -27,6 +27,21 @@ const SECRET_PARTS: [&str; 19] = [
 const SECRET_ENDINGS: [&str; 8] =
     ["token", "pass", "pwd", "hmac", "assertion", "masterkey", "functionkey", "clientkey"];
 
+/// Endings of the names of cryptographic keys. The ending `key` alone usually means the key of a record.
+const KEY_ENDINGS: [&str; 11] = [
+    "cipherdatakeys",
+    "cipherkey",
+    "encryptionkey",
+    "encryptionkeys",
+    "decryptionkey",
+    "signingkey",
+    "aeskey",
+    "hmackey",
+    "ssecustomerkey",
+    "keymaterial",
+    "kekconfig",
+];
+
 /// Endings of settings that describe a secret without containing it.
 const PUBLIC_ENDINGS: [&str; 10] =
     ["source", "class", "location", "file", "path", "clientid", "provider", "arn", "sessionname", "region"];
@@ -52,15 +67,16 @@ pub(super) fn is_name_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '-')
 }
 
-fn ends_in(name: &str, endings: &[&str]) -> bool {
+pub(super) fn ends_in(name: &str, endings: &[&str]) -> bool {
     endings.iter().any(|ending| name.ends_with(ending))
 }
 
 /// Returns true if the name of a setting of any client or plugin indicates a secret.
 pub fn is_secret_name(name: &str) -> bool {
     let name = normalized(name);
+    let has_secret_ending = ends_in(&name, &SECRET_ENDINGS) || ends_in(&name, &KEY_ENDINGS);
     !ends_in(&name, &PUBLIC_ENDINGS)
-        && (ends_in(&name, &SECRET_ENDINGS) || SECRET_PARTS.iter().any(|part| name.contains(part)))
+        && (has_secret_ending || SECRET_PARTS.iter().any(|part| name.contains(part)))
 }
 
 /// Returns true if the name of an option in a JAAS entry indicates a secret.

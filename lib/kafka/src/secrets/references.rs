@@ -22,11 +22,16 @@ fn is_reference(variable: &str) -> bool {
     variable.ends_with('}') && variable.contains(':') && !variable.contains(":-")
 }
 
+/// Returns true if a blanked text has a reference.
+pub(super) fn has_reference(blanked: &str) -> bool {
+    blanked.contains(BLANK)
+}
+
 /// Returns true if a blanked text has references, and nothing else that could be secret.
 pub(super) fn is_only_references(blanked: &str) -> bool {
     let is_harmless =
         |word: &str| word.is_empty() || SCHEMES.iter().any(|scheme| word.eq_ignore_ascii_case(scheme));
-    blanked.contains(BLANK) && blanked.split([BLANK, ':', ' ', ',', '/']).all(is_harmless)
+    has_reference(blanked) && blanked.split([BLANK, ':', ' ', ',', '/']).all(is_harmless)
 }
 
 /// Returns true if the password of a blanked `USER:PASSWORD` is a reference.

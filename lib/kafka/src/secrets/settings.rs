@@ -1,7 +1,7 @@
 //! Secrets in the settings of connectors. Their keys are not known in advance, so names and values are the evidence.
 
 use super::names::{is_name_char, is_public_jaas_option, is_secret_in_headers, normalized};
-use super::references::{blank_references, is_only_references, is_referenced_login};
+use super::references::{blank_references, has_reference, is_only_references, is_referenced_login};
 use super::text::{credentials, is_trivial, secret_ranges};
 use super::{HIDDEN, is_secret_name, redact};
 use crate::jaas;
@@ -31,7 +31,8 @@ fn is_wholly_secret(key: &str, value: &str, is_password: bool) -> bool {
 
     let name = normalized(key);
     if !is_password && !is_secret_name(key) {
-        return name.contains("header") && has_secret_header(&blanked);
+        let is_secret_webhook = name.contains("webhook") && has_literal_path(&blanked);
+        return is_secret_webhook || name.contains("header") && has_secret_header(&blanked);
     }
     if name.ends_with("jaasconfig") {
         return !is_public_jaas_entry(value);
@@ -54,6 +55,12 @@ fn is_wholly_secret(key: &str, value: &str, is_password: bool) -> bool {
 fn is_url(value: &str) -> bool {
     let is_scheme_char = |c: char| is_name_char(c) || matches!(c, ':' | '+' | '=');
     value.split_once("://").is_some_and(|(scheme, _)| scheme.chars().all(is_scheme_char))
+}
+
+/// Returns true if a blanked text is a URL whose path has no reference. The path of a webhook is its credential.
+fn has_literal_path(blanked: &str) -> bool {
+    let path = blanked.split_once("://").and_then(|(_scheme, rest)| rest.split_once('/'));
+    path.is_some_and(|(_host, path)| !path.is_empty() && !has_reference(path))
 }
 
 /// Returns true if a blanked list of HTTP headers has a login. Each plugin has its own format for such a list.

@@ -65,6 +65,10 @@ fn secrets_inside_values_are_hidden() {
         ("db://db;password={a;b=}};c=d};e=f", "db://db;password=(hidden);e=f"),
         (r#"{"password": "a\"b", "pwd": 4711}"#, r#"{"password": "(hidden)", "pwd": (hidden)}"#),
         ("db://db?password=(hidden) is unreachable", "db://db?password=(hidden) is unreachable"),
+        (
+            "POST https://hooks.slack.com/services/T/B/geheim failed",
+            "POST https://hooks.slack.com/(hidden) failed",
+        ),
         ("-----BEGIN PRIVATE KEY-----", "(hidden)"),
     ] {
         assert_eq!(redact(value), shown);
@@ -84,6 +88,10 @@ fn secret_settings_are_hidden_as_a_whole() {
         ("consumer.ssl.key.pem", "geheim"),
         ("awsSecretAccessKey", "geheim"),
         ("SASL_PASSWORD", "geheim"),
+        ("camel.kamelet.slack-sink.webhookUrl", "https://chat.example/hooks/geheim"),
+        ("transforms.cipher.cipher_data_keys", r#"[{"identifier":"a","material":{"value":"geheim"}}]"#),
+        ("s3.sse.customer.key", "geheim"),
+        ("field.encryption.key", "geheim"),
         ("webhook.secret", "https://${env:HOST}/geheim"),
         ("connection.string", "Endpoint=sb://hub/;SharedAccessKey=geheim"),
         ("http.headers", "Accept:*|Authorization:Basic geheim"),
@@ -113,6 +121,13 @@ fn harmless_settings_stay_visible() {
         ("use.default.credentials", "true"),
         ("key.serializer", "a.StringSerializer"),
         ("tokenauth", "yes"),
+        ("transforms.cipher.cipher_data_key_identifier", "first"),
+        ("metadata.keys", "id,name"),
+        ("encryption.key.id", "alias/shop"),
+        ("webhook.topic", "events"),
+        ("webhook.url", "https://chat.example:8443/"),
+        ("webhook.url", "https://hooks.slack.com/services/${file:/run/secrets:path}"),
+        ("http.api.url", "https://shop.example/orders"),
         ("http.headers", "Accept:*|Content-Type:text/plain"),
         ("renames", "password:pwd,token:id"),
         ("query", "select * from a where code=1 and token = b"),
@@ -149,6 +164,90 @@ fn broker_config_is_secret_unless_known_to_be_harmless() {
         ("ssl.key.password", "${file:/a:b}"),
     ] {
         assert!(!is_secret_config(key, value), "{key}");
+    }
+}
+
+/// Commands in which `PW` stands for a password.
+const COMMANDS: [&str; 14] = [
+    "sshpass -p PW ssh -p 2222 -W %h:%p ann@bastion",
+    "/usr/bin/sshpass -P code -pPW ssh -W %h:%p bastion",
+    "env SSHPASS=PW sshpass -e ssh -W %h:%p bastion",
+    "ssh -o ProxyCommand=\"sshpass -p PW ssh outer\" -W %h:%p inner",
+    "plink -pw PW -nc %h:%p bastion",
+    "ncat --proxy proxy:3128 --proxy-auth PW %h %p",
+    "curl -s -u PW https://idp/token | jq -r .access_token",
+    "curl -d client_secret=PW https://idp/token",
+    "az login -u app -p PW && az account get-access-token",
+    "get-token --client-secret PW --scope kafka",
+    "get-token --password=PW --scope kafka",
+    "echo PW | base64 -d",
+    "printf %s PW",
+    "tunnel --id $(get-id --token PW) %h %p",
+];
+
+#[test]
+fn password_in_a_command_is_hidden_but_a_variable_is_not() {
+    for command in COMMANDS {
+        for password in ["geheim", "topsecret", "ann:geheim", "'ge heim;ä'", "'$geheim'", "ge\\ heim"] {
+            assert_eq!(redact_command(&command.replace("PW", password)), command.replace("PW", HIDDEN));
+        }
+        for variable in ["$PASSWORD", "${PASSWORD}", "$(pass show bastion)"] {
+            let command = command.replace("PW", variable);
+            assert_eq!(redact_command(&command), command);
+        }
+    }
+}
+
+#[test]
+fn logins_and_headers_in_a_command_are_hidden() {
+    for (command, shown) in [
+        ("curl https://ann:geheim@idp/token", "curl https://(hidden)@idp/token"),
+        ("curl -H 'Authorization: Bearer geheim' -s idp", "curl -H 'Authorization: (hidden)' -s idp"),
+        (r#"curl -d '{"password": "geheim"}' idp"#, r#"curl -d '{"password": "(hidden)"}' idp"#),
+        ("socat - PROXY:proxy:%h:%p,proxyauth=ann:geheim", "socat - PROXY:proxy:%h:%p,proxyauth=(hidden)"),
+    ] {
+        assert_eq!(redact_command(command), shown);
+    }
+}
+
+#[test]
+fn harmless_commands_stay_visible() {
+    for command in [
+        "ssh -p 2222 -J ann@outer:22 -W %h:%p ann@inner",
+        "sshpass -f ~/.password ssh -p 2222 -W %h:%p bastion",
+        "SSH_ASKPASS=ask ssh -o PasswordAuthentication=no -o 'ServerAliveInterval 5' -W %h:%p bastion",
+        "kubectl get secret app -o jsonpath='{.data.password}' | base64 -d",
+        "aws secretsmanager get-secret-value --secret-id prod/kafka --query SecretString",
+        "curl -H \"Authorization: Bearer $TOKEN\" -u \"ann:$PASSWORD\" https://idp/token",
+        "get-token --password-file /run/password --password-stdin ann --no-token --scope kafka",
+    ] {
+        assert_eq!(redact_command(command), command);
+    }
+}
+
+#[test]
+fn argument_is_hidden_after_a_secret_name() {
+    for (argument, shown) in [
+        ("ssl.key.password:ge=heim", "ssl.key.password:(hidden)"),
+        ("1:ssl.key.password geheim", "1:ssl.key.password (hidden)"),
+        ("https://ann:geheim@idp", "https://(hidden)@idp"),
+    ] {
+        assert_eq!(redact_argument(argument), shown);
+    }
+    for harmless in ["linger.ms:5", "ssl.key.password", "/run/secrets/file", "topic/secrets"] {
+        assert_eq!(redact_argument(harmless), harmless);
+    }
+}
+
+#[test]
+fn truncated_command_causes_no_panic() {
+    for command in COMMANDS {
+        let command = command.replace("PW", "ä\\ä'ä (ä\"");
+        for (index, _) in command.char_indices() {
+            redact_command(&command[..index]);
+            redact_command(&command[index..]);
+            redact_argument(&command[index..]);
+        }
     }
 }
 

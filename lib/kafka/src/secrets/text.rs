@@ -1,4 +1,4 @@
-//! Secrets inside a text: private keys, logins in URLs, parameters, fields of JSON and HTTP headers.
+//! Secrets inside a text: private keys, logins in URLs, webhooks, parameters, fields of JSON and HTTP headers.
 //!
 //! Passwords are often not escaped. If the end of one is unclear, more is hidden.
 
@@ -6,11 +6,21 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use super::names::{is_name_char, is_secret_in_headers, is_secret_in_query};
-use super::references::{blank_references, is_only_references, is_referenced_login};
+use super::references::{blank_references, has_reference, is_only_references, is_referenced_login};
 use super::{HIDDEN, is_secret_name};
 
 /// Quotes around a value. The first is that of JSON inside a JSON string.
 const QUOTES: [&str; 3] = ["\\\"", "\"", "'"];
+
+/// Starts of the URLs whose remaining path is the only credential: the webhooks and bots of chat services.
+const WEBHOOKS: [&str; 6] = [
+    "://hooks.slack.com/",
+    "://discord.com/api/webhooks/",
+    "://discordapp.com/api/webhooks/",
+    ".webhook.office.com/",
+    "://api.telegram.org/bot",
+    "://hooks.zapier.com/",
+];
 
 /// Part of a text that holds a secret, or a reference to one.
 pub(super) struct Credential {
@@ -25,9 +35,18 @@ pub fn redact(text: &str) -> Cow<'_, str> {
 
 /// Like [`redact`], with a function that returns the placeholder for a secret.
 pub fn redact_with(text: &str, placeholder: impl Fn(&str) -> String) -> Cow<'_, str> {
+    replace_ranges(text, secret_ranges(text), placeholder)
+}
+
+/// Replaces parts of a text, which are ascending and do not overlap.
+pub(super) fn replace_ranges(
+    text: &str,
+    ranges: Vec<Range<usize>>,
+    placeholder: impl Fn(&str) -> String,
+) -> Cow<'_, str> {
     let mut shown = String::new();
     let mut end = 0;
-    for range in secret_ranges(text) {
+    for range in ranges {
         shown.push_str(&text[end..range.start]);
         end = range.end;
         shown.push_str(&placeholder(&text[range]));
@@ -42,12 +61,17 @@ pub(super) fn is_trivial(value: &str) -> bool {
 
 /// Returns the positions of the secrets, ascending and without overlaps.
 pub(super) fn secret_ranges(text: &str) -> Vec<Range<usize>> {
-    let mut secrets = credentials(text);
-    secrets.retain(|credential| !credential.is_reference && !credential.range.is_empty());
-    secrets.sort_by_key(|credential| credential.range.start);
+    let secrets = credentials(text).into_iter().filter(|credential| !credential.is_reference);
+    merge(secrets.map(|credential| credential.range).collect())
+}
+
+/// Sorts positions, joins those that overlap, and drops the empty ones.
+pub(super) fn merge(mut ranges: Vec<Range<usize>>) -> Vec<Range<usize>> {
+    ranges.retain(|range| !range.is_empty());
+    ranges.sort_by_key(|range| range.start);
 
     let mut merged: Vec<Range<usize>> = Vec::new();
-    for Credential { range, .. } in secrets {
+    for range in ranges {
         match merged.last_mut() {
             Some(last) if range.start <= last.end => last.end = last.end.max(range.end),
             _ => merged.push(range),
@@ -70,7 +94,21 @@ pub(super) fn credentials(text: &str) -> Vec<Credential> {
     for range in url_logins(&blanked).into_iter().chain(address_logins(&blanked)) {
         found.push(Credential { is_reference: is_referenced_login(&blanked[range.clone()]), range });
     }
+    for range in webhook_paths(&blanked) {
+        found.push(Credential { is_reference: has_reference(&blanked[range.clone()]), range });
+    }
     found
+}
+
+/// Returns the positions of the paths that follow one of [`WEBHOOKS`].
+fn webhook_paths(text: &str) -> Vec<Range<usize>> {
+    let mut ranges = Vec::new();
+    for (index, known) in WEBHOOKS.iter().flat_map(|known| text.match_indices(known)) {
+        let start = index + known.len();
+        let length = text[start..].find([' ', '\n', ',', '"', '\'', '\\']);
+        ranges.push(start..length.map_or(text.len(), |length| start + length));
+    }
+    ranges
 }
 
 /// Returns the positions of the values that follow a secret name.

@@ -43,6 +43,8 @@ connection.uri=mongodb://ann:PLANTED-login@db
 blob.url=https://blob/c?sig=PLANTED-signature&code=PLANTED-code
 http.body={"password":"PLANTED-json"}
 http.headers=X-Auth-Token: PLANTED-header
+slack.webhookUrl=https://chat.invalid/services/PLANTED-webhook
+transforms.cipher.cipher_data_keys=[{"identifier":"a","material":{"value":"PLANTED-cipher"}}]
 consumer.override.sasl.jaas.config=PlainLoginModule required password="PLANTED-jaas";
 END
 sed s/PLANTED/PLANTED-rotated/g private/sink.properties >private/rotated.properties
