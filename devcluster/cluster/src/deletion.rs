@@ -222,6 +222,7 @@ pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: 
     let _ = fs::remove_dir_all(&trash);
     for name in node.log_dir_names(log_dirs) {
         let dir = cluster_dir.dir().join(name);
+        crate::formatted_dirs::forget(&dir).map_err(|source| UpError::disk("delete", &dir, source))?;
         let deleted = fs::rename(&dir, &trash).and_then(|()| fs::remove_dir_all(&trash));
         ignore_missing(deleted).map_err(|source| UpError::disk("delete", &dir, source))?;
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use rustix::io::Errno;
 
 use kr_text::duration::show_duration;
+use kr_text::shell;
 
 use crate::cluster_dir::ClusterDir;
 use crate::os::open_files::TooFew;
@@ -75,6 +76,12 @@ pub enum UpError {
         path: PathBuf,
         /// Details.
         why: String,
+    },
+    /// Log directories that nodes have used do not exist.
+    #[error("{}", describe_missing(paths))]
+    MissingLogDirs {
+        /// Paths of the directories.
+        paths: Vec<PathBuf>,
     },
     /// Another process has locked the cluster and does not respond.
     #[error("cluster \"{name}\" is in use by another process that does not respond")]
@@ -220,6 +227,14 @@ impl UpError {
             }
             Self::Snapshot { .. } => "--metadata needs a snapshot, such as `kr migrate dry-run --out` writes",
             Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or remove the directory yourself",
+            Self::MissingLogDirs { paths } => {
+                let words: Vec<String> =
+                    paths.iter().map(|path| shell::word(&path.to_string_lossy())).collect();
+                return Some(format!(
+                    "put the data back, or accept an empty disk and the loss of its records with `mkdir {}`",
+                    words.join(" ")
+                ));
+            }
             Self::Busy { name } => return Some(format!("check it with `kr dev status --name {name}`")),
             Self::Exists { .. } => "choose another --name, or delete its data with --replace",
             Self::InUse { name } => return Some(format!("run `kr dev down --name {name}` first")),
@@ -261,6 +276,14 @@ fn hint_for_running(OptionRefused { name, option, is_ephemeral, .. }: &OptionRef
         format!("choose another --name, or delete this ephemeral cluster with `kr dev down --name {name}`")
     } else {
         format!("run `kr dev down --name {name}` first, or choose another --name")
+    }
+}
+
+fn describe_missing(paths: &[PathBuf]) -> String {
+    let shown: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
+    match &shown[..] {
+        [only] => format!("the log directory {only} is missing"),
+        _ => format!("the log directories {} are missing", shown.join(", ")),
     }
 }
 

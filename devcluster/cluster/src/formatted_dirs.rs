@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
-use crate::state_file::State;
+use crate::state_file::{NodeState, State};
 
 /// Directory of the markers, beside the log directories.
 const FORMATTED: &str = "formatted";
@@ -19,24 +19,29 @@ const FORMATTED: &str = "formatted";
 /// # Errors
 /// Fails with [`UpError::MissingLogDirs`].
 pub fn check_log_dirs(cluster_dir: &ClusterDir, state: &State) -> Result<(), UpError> {
-    let names = state.nodes.iter().flat_map(|node| node.log_dir_names(state.log_dirs));
-    check(names.map(|name| cluster_dir.dir().join(name)))
+    check(cluster_dir, &state.nodes, state.log_dirs)
 }
 
-/// Like [`check_log_dirs`], for these log directories.
-pub(crate) fn check(log_dirs: impl IntoIterator<Item = PathBuf>) -> Result<(), UpError> {
+/// Like [`check_log_dirs`], for some nodes. Each broker has `count` log directories.
+pub(crate) fn check<'a>(
+    cluster_dir: &ClusterDir,
+    nodes: impl IntoIterator<Item = &'a NodeState>,
+    count: u32,
+) -> Result<(), UpError> {
+    let names = nodes.into_iter().flat_map(|node| node.log_dir_names(count));
+    let log_dirs = names.map(|name| cluster_dir.dir().join(name));
+
     // A directory that cannot be examined is a failed disk, which the node handles.
     let is_missing = |dir: &PathBuf| matches!(dir.try_exists(), Ok(false)) && marker(dir).exists();
-    let paths: Vec<PathBuf> = log_dirs.into_iter().filter(is_missing).collect();
+    let paths: Vec<PathBuf> = log_dirs.filter(is_missing).collect();
     if paths.is_empty() { Ok(()) } else { Err(UpError::MissingLogDirs { paths }) }
 }
 
 /// Records that a node uses a log directory.
 pub(crate) fn remember(log_dir: &Path) {
-    let marker = marker(log_dir);
     // A node must start on a full disk too, and its next start tries again.
     let _ = fs::create_dir(log_dir.with_file_name(FORMATTED));
-    let _ = fs::write(marker, []);
+    let _ = fs::write(marker(log_dir), []);
 }
 
 /// Allows a log directory to be missing.

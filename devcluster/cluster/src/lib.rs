@@ -17,6 +17,7 @@ mod cluster_dir;
 mod deletion;
 mod error;
 mod faults;
+mod formatted_dirs;
 mod handover;
 mod leftovers;
 mod logs;
@@ -36,6 +37,7 @@ pub use kr_node::{
     Api, Chance, ErrorName, FaultAction, FaultRule, GroupAction, Profile, RequestOutcome, RuleError,
     RuleState, RuleStatus, Selector, SelectorError, Source, injectable_errors, parse_feature_level,
 };
+pub use kr_registry_server::TOPIC as SCHEMAS_TOPIC;
 pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, RequestError, TraceLine};
 
 pub use crate::address_map::address_map;
@@ -52,6 +54,7 @@ pub use crate::deletion::{DeletedCluster, DeletionProof, Naming};
 pub use crate::error::UpError;
 pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::faults::targets::{Partition, Target, TargetError};
+pub use crate::formatted_dirs::check_log_dirs;
 pub use crate::handover::{copy_security, hand_over};
 pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, end_processes, remove_leftovers, run_id};
 pub use crate::logs::{LogLine, REQUESTS_LOG, Reader as LogReader, SUPERVISOR, node_log};

@@ -170,6 +170,7 @@ async fn plan_and_reserve(
 ) -> Result<(Reserved, Option<DeletionProof>), UpError> {
     let replaced = replaced_cluster(cluster_dir, spec)?;
     let observed = if replaced.is_some() { None } else { existing_state(cluster_dir, spec)? };
+    observed.iter().try_for_each(|state| crate::check_log_dirs(cluster_dir, state))?;
 
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());

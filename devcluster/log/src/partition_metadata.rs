@@ -35,7 +35,7 @@ pub fn read(disk: &dyn Disk, dir: &Path) -> Result<Option<TopicId>, LogError> {
 }
 
 /// Returns the content of the file: two lines, without a line break at the end.
-pub(crate) fn content(id: TopicId) -> String {
+pub fn content(id: TopicId) -> String {
     format!("{BEFORE_ID}{id}")
 }
 

@@ -20,6 +20,7 @@ use kr_wire::time::Now;
 use crate::cluster_dir::ClusterDir;
 use crate::deletion::delete_node;
 use crate::error::UpError;
+use crate::formatted_dirs;
 use crate::logs;
 use crate::os::open_files::Shares;
 use crate::os::ports::Port;
@@ -183,6 +184,9 @@ impl Host {
 
     /// Starts the node with the data on its disk, which may be an empty directory.
     pub(crate) fn start(&mut self, site: &Site) -> io::Result<Handle> {
+        formatted_dirs::check(&site.cluster_dir, [&self.node], site.state.log_dirs)
+            .map_err(|error| io::Error::other(format!("{error}; {}", error.hint().unwrap_or_default())))?;
+
         let mut listeners = Vec::new();
         for (listener, port) in &mut self.ports {
             listeners.extend(port.listen()?.into_iter().map(|socket| (*listener, socket)));
@@ -288,6 +292,9 @@ fn start_node(
     }
     let text = |error: kr_node::StartError| error.to_string();
     kr_node::format(&config, &disk, DirectoryId(random_id())).map_err(text)?;
+    let log_dirs = std::iter::once(&config.log_dir).chain(&config.more_log_dirs);
+    log_dirs.filter(|dir| dir.is_dir()).for_each(|dir| formatted_dirs::remember(dir));
+
     let seed = random_id().as_u128() as u64;
     let node = Node::start(config, Arc::new(disk), seed, now).map_err(text)?;
     Ok(LockedNode { node, locks, requests })

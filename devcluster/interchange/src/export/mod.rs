@@ -2,6 +2,7 @@
 
 mod cluster_file;
 mod compose;
+mod empty_replicas;
 mod nodes;
 mod properties;
 mod source;
@@ -11,7 +12,7 @@ mod strimzi_users;
 use std::fs;
 use std::path::Path;
 
-use kr_devcluster::{ClusterDir, State, UpError};
+use kr_devcluster::{ClusterDir, State, UpError, check_log_dirs};
 
 pub use self::source::Exported;
 use self::source::Source;
@@ -34,7 +35,8 @@ pub enum ExportFormat {
 /// Exports a cluster to `target`, an absolute path of a directory that is empty or does not exist.
 ///
 /// # Errors
-/// Fails if a file cannot be read or written, or the data of a running cluster is requested. Nothing is left behind.
+/// Fails if a file cannot be read or written, or the data of a running or incomplete cluster is requested. Nothing
+/// is left behind.
 pub fn export(
     cluster_dir: &ClusterDir,
     state: &State,
@@ -46,7 +48,9 @@ pub fn export(
     let _lock = match format {
         ExportFormat::PropertiesWithData => {
             let lock = cluster_dir.lock().map_err(InterchangeError::at("lock", cluster_dir.dir()))?;
-            Some(lock.ok_or_else(|| UpError::in_use(cluster_dir))?)
+            let lock = lock.ok_or_else(|| UpError::in_use(cluster_dir))?;
+            check_log_dirs(cluster_dir, state)?;
+            Some(lock)
         }
         _ => None,
     };
@@ -63,7 +67,7 @@ pub fn export(
     }
 
     create_dir(target)?;
-    let exported = Source::read(cluster_dir, state, target).and_then(|source| match format {
+    let exported = Source::read(cluster_dir, state, format, target).and_then(|source| match format {
         ExportFormat::Properties => properties::write(&source, None),
         ExportFormat::PropertiesWithData => properties::write(&source, Some(transfer)),
         ExportFormat::Compose => compose::write(&source),

@@ -7,13 +7,14 @@ use std::path::PathBuf;
 use kr_devcluster::NodeState;
 use kr_kafka::features;
 use kr_log::layout;
+use kr_maps::CollectMap;
 use kr_metadata::{bootstrap, snapshot};
 use kr_text::shell;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
-use super::cluster_file;
 use super::nodes::{Network, NodeSettings, java_option, to_text};
 use super::source::{Exported, Source, word};
+use super::{cluster_file, empty_replicas};
 use crate::copy::{LogDir, Transfer, copy_log_dirs, create_dir, write_file};
 use crate::detach::{DetachedLog, identify};
 use crate::error::InterchangeError;
@@ -63,13 +64,17 @@ fn copy_data(source: &Source<'_>, transfer: &Transfer) -> Result<(), Interchange
             .log_dir_names(source.state.log_dirs)
             .into_iter()
             .map(|name| source.cluster_dir.dir().join(name));
-        // A directory is missing after a simulated disk failure.
+        // A node creates its directories at its first start.
         for (dir, target) in own.zip(log_dirs(source, node)).filter(|(dir, _)| dir.exists()) {
             listed.push((LogDir::list(&dir)?, target));
         }
     }
     copy_log_dirs(&listed.iter().map(|(dir, target)| (dir, target.clone())).collect::<Vec<_>>(), transfer)?;
-    DetachedLog::new(&source.log, source.state).write(|node| log_dirs(source, node).remove(0))
+    DetachedLog::new(&source.log, source.state).write(|node| log_dirs(source, node).remove(0))?;
+
+    let copied = |node: &NodeState| log_dirs(source, node).into_iter().filter(|dir| dir.exists()).collect();
+    let brokers = source.state.brokers().map(|node| (NodeId(node.id), copied(node))).collect_map();
+    empty_replicas::create(source.image(), &brokers)
 }
 
 /// Writes the first records of the new cluster, and the first voters of a dynamic quorum.

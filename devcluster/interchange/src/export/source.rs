@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use kr_devcluster::{
-    ADMIN, ClusterDir, Login, PlanError, SecureMode, SecurityDir, State, UpError, hand_over,
+    ADMIN, ClusterDir, Login, PlanError, SCHEMAS_TOPIC, SecureMode, SecurityDir, State, UpError, hand_over,
 };
 use kr_kafka::configs;
 use kr_kafka::quota::ENFORCE_QUOTAS;
@@ -13,6 +13,7 @@ use kr_metadata::{Image, ResourceType};
 use kr_node::{ListenerConfig, Listeners};
 use kr_text::shell;
 
+use super::ExportFormat;
 use crate::copy::write_file;
 use crate::error::{InterchangeError, named};
 use crate::metadata_log::MetadataLog;
@@ -61,6 +62,7 @@ impl<'a> Source<'a> {
     pub(super) fn read(
         cluster_dir: &'a ClusterDir,
         state: &'a State,
+        format: ExportFormat,
         target: &'a Path,
     ) -> Result<Self, InterchangeError> {
         let dirs: Vec<PathBuf> =
@@ -76,6 +78,7 @@ impl<'a> Source<'a> {
         let mut source = Self { cluster_dir, state, target, log, settings, listeners, warnings: Vec::new() };
         source.translate_access();
         source.warn_of_origin();
+        source.warn_of_schemas(format);
         Ok(source)
     }
 
@@ -114,6 +117,22 @@ impl<'a> Source<'a> {
         if self.state.is_imported {
             self.warnings.push("Apache Kafka applies retention, which is paused in this cluster".to_owned());
         }
+    }
+
+    /// Says what becomes of the schemas, if the cluster has or had a registry.
+    fn warn_of_schemas(&mut self, format: ExportFormat) {
+        if self.state.registry_port.is_none() && self.image().topic_by_name(SCHEMAS_TOPIC).is_none() {
+            return;
+        }
+
+        self.warnings.push(match format {
+            ExportFormat::PropertiesWithData => format!(
+                "the export has no schema registry; the schemas stay in the topic {SCHEMAS_TOPIC}, and return with an import"
+            ),
+            ExportFormat::Properties | ExportFormat::Compose | ExportFormat::Strimzi => {
+                "the export has no schema registry and no schemas; register them again, or keep them with --to properties --data".to_owned()
+            }
+        });
     }
 
     /// Returns a result without files, with the warnings that apply to all formats.

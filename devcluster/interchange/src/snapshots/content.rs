@@ -140,6 +140,7 @@ pub(super) fn copy_cluster(
         let reason = format!("cannot read the state of cluster \"{}\"", cluster_dir.name());
         InterchangeError::refused(reason, "check it with `kr dev list`")
     })?;
+    kr_devcluster::check_log_dirs(cluster_dir, &state)?;
     let dirs = log_dirs(&state, cluster_dir.dir(), |name| is_cluster_file(name) && !is_cleaner_output(name))?;
     let pairs = dirs.iter().map(|dir| (dir, target.join(dir.path.file_name().unwrap_or_default())));
     copy_log_dirs(&pairs.collect::<Vec<_>>(), transfer)?;
