@@ -14,7 +14,7 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use crate::cluster::Cluster;
 use crate::cluster_dir::{ClusterDir, ClusterLock};
-use crate::deletion::{DeletedCluster, Deletion, DeletionProof, Naming, delete, discard_staging, vacate};
+use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete, discard_staging, vacate};
 use crate::error::UpError;
 use crate::handover::copy_security;
 use crate::nodes::host::{Host, random_id};
@@ -23,6 +23,7 @@ use crate::plan::error::PlanError;
 use crate::plan::properties;
 use crate::plan::{self, NodePlan, Plan, PortRule};
 use crate::secure;
+use crate::spec::naming::Naming;
 use crate::spec::{Layout, Spec};
 use crate::state_file::{NodeState, State};
 use crate::up::{self, Reserved};
@@ -116,7 +117,7 @@ impl Adoption {
             proof_for_existing(&cluster_dir, naming)?;
         }
 
-        let lock = up::lock(&cluster_dir, &spec.name).await?.ok_or_else(|| UpError::in_use(&cluster_dir))?;
+        let lock = up::lock(&cluster_dir, &spec.name).await?.ok_or_else(|| cluster_dir.in_use_error())?;
         let proof = if cluster_dir.holds_state() {
             proof_for_existing(&cluster_dir, naming)
         } else {

@@ -183,6 +183,15 @@ impl ClusterDir {
         matches!(LockableFile(file).try_lock_shared(), Err(fs::TryLockError::WouldBlock))
     }
 
+    /// Returns the error for a cluster that runs, although its data is to be copied or replaced.
+    pub fn in_use_error(&self) -> UpError {
+        let name = self.name();
+        match self.state() {
+            Ok(Some(state)) if state.ephemeral => UpError::EphemeralInUse { name },
+            _ => UpError::InUse { name },
+        }
+    }
+
     /// Returns true if there is a state file, readable or not.
     pub fn holds_state(&self) -> bool {
         self.dir.join(state_file::FILE_NAME).exists()

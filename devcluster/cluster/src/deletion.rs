@@ -3,7 +3,6 @@
 //! [`delete`] takes a [`DeletionProof`], and there are three ways to get one: the user has named the cluster without
 //! ambiguity, the cluster was created as an ephemeral one, or the directory has no data yet.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
@@ -11,33 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock, LOCK, LOGS, PROCESS_LOG};
 use crate::error::UpError;
+use crate::spec::naming::Naming;
 use crate::state_file::{self, NodeState, State};
-use crate::up;
 
 /// Names of the staging directory while the old content is deleted, and while its entries are moved. With their suffix,
 /// a leftover does not prevent a new cluster.
 const COMPLETE: &str = "complete.tmp";
 const MOVING: &str = "moving.tmp";
-
-/// Way in which the user has selected a cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Naming {
-    /// An option or a variable names the cluster.
-    Explicit,
-    /// The command has chosen the cluster. The user may mean any cluster with one of these names.
-    Implied(BTreeSet<String>),
-}
-
-impl Naming {
-    /// Adds clusters that the user may mean, unless the name is explicit.
-    #[must_use]
-    pub fn with_candidates(mut self, names: impl IntoIterator<Item = String>) -> Self {
-        if let Self::Implied(candidates) = &mut self {
-            candidates.extend(names);
-        }
-        self
-    }
-}
 
 /// Proof that the data of one cluster may be deleted.
 #[derive(Debug)]
@@ -102,16 +81,6 @@ impl DeletionProof {
             }
             _ => Ok(()),
         }
-    }
-
-    /// Deletes the directory of a stopped cluster.
-    ///
-    /// # Errors
-    /// Fails if the cluster runs or was recreated, or a file cannot be deleted.
-    pub async fn delete_cluster(self) -> Result<(), UpError> {
-        let lock = up::lock(&self.cluster_dir, &self.cluster_dir.name()).await?;
-        let lock = lock.ok_or_else(|| UpError::in_use(&self.cluster_dir))?;
-        delete(&self, &lock, Deletion::Directory).map(drop)
     }
 }
 

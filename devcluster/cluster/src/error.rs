@@ -9,7 +9,6 @@ use rustix::io::Errno;
 use kr_text::duration::show_duration;
 use kr_text::shell;
 
-use crate::cluster_dir::ClusterDir;
 use crate::os::open_files::TooFew;
 use crate::os::ports::PortError;
 use crate::plan::error::PlanError;
@@ -186,15 +185,6 @@ pub enum UpError {
 impl UpError {
     pub(crate) fn disk(action: &'static str, path: &Path, source: io::Error) -> Self {
         Self::Disk { action, path: path.to_owned(), source }
-    }
-
-    /// Returns the error for a cluster that runs, although its data is to be copied or replaced.
-    pub fn in_use(cluster_dir: &ClusterDir) -> Self {
-        let name = cluster_dir.name();
-        match cluster_dir.state() {
-            Ok(Some(state)) if state.ephemeral => Self::EphemeralInUse { name },
-            _ => Self::InUse { name },
-        }
     }
 
     /// Advice for the user.

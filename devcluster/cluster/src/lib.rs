@@ -50,7 +50,7 @@ pub use crate::cluster::fault_rules::{awaited_hits, is_served};
 pub use crate::cluster::freeze::FrozenCluster;
 pub use crate::cluster::{Cluster, End};
 pub use crate::cluster_dir::{ClusterDir, PROCESS_LOG};
-pub use crate::deletion::{DeletedCluster, DeletionProof, Naming};
+pub use crate::deletion::{DeletedCluster, DeletionProof};
 pub use crate::error::UpError;
 pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::faults::targets::{Partition, Target, TargetError};
@@ -77,6 +77,7 @@ pub use crate::secure::{
     write_login, write_strimzi_login,
 };
 pub use crate::spec::listen::{AdvertisedAddress, BadAddress, is_localhost};
+pub use crate::spec::naming::Naming;
 pub use crate::spec::scram_credential::ScramCredential;
 pub use crate::spec::secure_mode::{ADMIN, ANONYMOUS, CertificateDefect, SecureMode};
 pub use crate::spec::{

@@ -225,6 +225,18 @@ pub(crate) async fn lock(cluster_dir: &ClusterDir, name: &str) -> Result<Option<
     }
 }
 
+impl DeletionProof {
+    /// Locks a stopped cluster as a start does, and deletes its directory.
+    ///
+    /// # Errors
+    /// Fails if the cluster runs or was recreated, or a file cannot be deleted.
+    pub async fn delete_cluster(self) -> Result<(), UpError> {
+        let cluster_dir = self.cluster_dir();
+        let lock = lock(cluster_dir, &cluster_dir.name()).await?.ok_or_else(|| cluster_dir.in_use_error())?;
+        delete(&self, &lock, Deletion::Directory).map(drop)
+    }
+}
+
 /// Returns the proof for a cluster that the start replaces: with `--fresh`, or an ephemeral one whose process was killed.
 fn replaced_cluster(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<DeletionProof>, UpError> {
     match (&spec.fresh, cluster_dir.state()) {

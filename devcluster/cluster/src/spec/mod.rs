@@ -2,6 +2,7 @@
 //! cluster.
 
 pub(crate) mod listen;
+pub(crate) mod naming;
 pub(crate) mod scram_credential;
 pub(crate) mod secure_mode;
 pub(crate) mod secure_properties;
@@ -15,8 +16,8 @@ use std::str::FromStr;
 use kr_node::Profile;
 use serde::{Deserialize, Serialize};
 
-use crate::deletion::Naming;
 use crate::spec::listen::AdvertisedAddress;
+use crate::spec::naming::Naming;
 use crate::spec::scram_credential::ScramCredential;
 use crate::spec::secure_mode::{CertificateDefect, SecureMode};
 

@@ -12,7 +12,7 @@ mod strimzi_users;
 use std::fs;
 use std::path::Path;
 
-use kr_devcluster::{ClusterDir, State, UpError, check_log_dirs};
+use kr_devcluster::{ClusterDir, State, check_log_dirs};
 
 pub use self::source::Exported;
 use self::source::Source;
@@ -48,7 +48,7 @@ pub fn export(
     let _lock = match format {
         ExportFormat::PropertiesWithData => {
             let lock = cluster_dir.lock().map_err(InterchangeError::at("lock", cluster_dir.dir()))?;
-            let lock = lock.ok_or_else(|| UpError::in_use(cluster_dir))?;
+            let lock = lock.ok_or_else(|| cluster_dir.in_use_error())?;
             check_log_dirs(cluster_dir, state)?;
             Some(lock)
         }
