@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_kafka::topic_name::REMOTE_LOG_METADATA;
 use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId};
@@ -45,7 +46,7 @@ pub struct Topic {
     pub name: String,
     /// Id; absent before Kafka 2.8.
     pub id: Option<TopicId>,
-    /// True for internal topics.
+    /// True for the topics in which the brokers keep their own state.
     pub is_internal: bool,
     /// Partitions in ascending order. There may be gaps until the metadata is complete.
     pub partitions: Vec<Partition>,
@@ -83,7 +84,8 @@ impl Topic {
         partitions.sort_by_key(|partition| partition.id);
         partitions.dedup_by_key(|partition| partition.id);
         let id = Some(TopicId(topic.topic_id)).filter(|id| !id.is_zero());
-        Some(Self { name, id, is_internal: topic.is_internal, partitions })
+        let is_internal = topic.is_internal || name == REMOTE_LOG_METADATA;
+        Some(Self { name, id, is_internal, partitions })
     }
 }
 

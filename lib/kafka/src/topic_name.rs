@@ -10,6 +10,11 @@ pub const TRANSACTION_STATE: &str = "__transaction_state";
 pub const SHARE_GROUP_STATE: &str = "__share_group_state";
 /// Internal topics, which only brokers create and write to.
 pub const INTERNAL: [&str; 3] = [CONSUMER_OFFSETS, TRANSACTION_STATE, SHARE_GROUP_STATE];
+/// Topic in which brokers list the segments in tiered storage (KIP-405). They use it like clients, and do not report it as
+/// internal.
+pub const REMOTE_LOG_METADATA: &str = "__remote_log_metadata";
+/// Topic in which a schema registry stores its schemas by default.
+const SCHEMAS: &str = "_schemas";
 /// Maximum length, so that the names of partition directories have at most 255 bytes.
 pub const MAX_LENGTH: usize = 249;
 
@@ -60,6 +65,17 @@ pub fn is_reserved(name: &str) -> bool {
     name.starts_with("__")
 }
 
+/// Returns the owner of a topic that other data depends on, such as `the schema registry`. No listing, pattern or pruning
+/// offers such a topic for deletion.
+pub fn system_owner(name: &str) -> Option<&'static str> {
+    match name {
+        _ if is_internal(name) || name == REMOTE_LOG_METADATA => Some("Kafka"),
+        SCHEMAS => Some("the schema registry"),
+        _ if is_reserved(name) => Some("Kafka or its provider"),
+        _ => None,
+    }
+}
+
 /// Returns true if another name could collide with this one: in metrics, where '.' equals '_', or in the file system.
 pub fn may_collide(name: &str, ignore_case: bool) -> bool {
     ignore_case || name.contains(['.', '_'])
@@ -79,6 +95,16 @@ mod tests {
     fn names_that_differ_in_case_collide_only_if_file_names_ignore_case() {
         assert_eq!(collision_key("Orders.eu", true), collision_key("orders_EU", true));
         assert_ne!(collision_key("Orders", false), collision_key("orders", false));
+    }
+
+    #[test]
+    fn only_topics_of_kafka_and_its_tools_have_a_system_owner() {
+        for name in ["__consumer_offsets", "__remote_log_metadata", "__amazon_msk_canary", "_schemas"] {
+            assert!(system_owner(name).is_some(), "{name}");
+        }
+        for name in ["orders", "_scratch", "my__topic", "schemas"] {
+            assert_eq!(system_owner(name), None, "{name}");
+        }
     }
 
     #[test]

@@ -33,6 +33,7 @@ pub(super) async fn select(
     for (verdict, reason) in [
         (Verdict::Read, "has offsets of a group"),
         (Verdict::UsedByConnector, "is used by a connector"),
+        (Verdict::System, "belongs to Kafka or one of its tools"),
         (Verdict::Table, "is compacted, so applications may need it at their start"),
         (Verdict::Emptied, "may have had records in that time, which are deleted by now"),
     ] {

@@ -27,7 +27,7 @@ pub(super) fn of(kind: Names, current: &str, typed: &TypedCommand) -> Vec<String
         Names::Listed(listing) => {
             let mut names = cache::names(listing, typed).unwrap_or_default();
             // Like hidden files, these need their first character. Their many partitions would bury the user's.
-            names.retain(|name| !current.is_empty() || !name.starts_with("__"));
+            names.retain(|name| !current.is_empty() || !kr_kafka::topic_name::is_reserved(name));
             names
         }
         Names::Words(words) => texts(words),

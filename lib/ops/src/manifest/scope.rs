@@ -64,9 +64,9 @@ impl Scope {
         self.includes(object) && !any_matches(&self.excepted, object)
     }
 
-    /// Returns true if the object may be deleted. Without `_schemas`, no record with a schema could be read any more.
+    /// Returns true if the object may be deleted.
     pub fn may_prune(&self, object: &Object) -> bool {
-        !matches!(object, Object::Topic(name) if topic_name::is_reserved(name) || name == "_schemas")
+        !matches!(object, Object::Topic(name) if topic_name::system_owner(name).is_some())
             && self.contains(object)
             && !any_matches(&self.unmanaged, object)
     }

@@ -193,12 +193,10 @@ fn refusal(topic: &str, is_named_by_user: bool) -> Option<Failure> {
     if topic_name::is_internal(topic) {
         return Some(refused("Kafka").hint(SKIP_HINT));
     }
-    let owner = match topic {
-        _ if is_named_by_user => None,
-        "_schemas" => Some("the schema registry"),
-        _ if topic_name::is_reserved(topic) => Some("Kafka or its provider"),
-        _ => application_of(topic),
-    };
+    if is_named_by_user {
+        return None;
+    }
+    let owner = topic_name::system_owner(topic).or_else(|| application_of(topic));
     Some(
         refused(owner?)
             .hint("if records belong there, select them with --where, and name the topic with --to"),

@@ -11,6 +11,7 @@ use kr_client::admin::{ConfigTarget, FoundOffset, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error};
 use kr_collect::config_values;
+use kr_kafka::topic_name::system_owner;
 use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 
@@ -57,6 +58,8 @@ pub enum Verdict {
     Read,
     /// A connector uses it.
     UsedByConnector,
+    /// It belongs to Kafka or one of its tools, which read it without a group.
+    System,
     /// It is a compacted table. Applications read those at their start, without a group, and need them even if they are empty.
     Table,
     /// Its records have been deleted, and may have been from this period.
@@ -164,6 +167,7 @@ pub async fn judge(
         let would_show_write =
             retains_for(&configs, period_ms) && users.producers_since(&name, since_ms).is_some();
         let verdict = match configs.get(CLEANUP_POLICY) {
+            _ if system_owner(&name).is_some() => Verdict::System,
             None => Verdict::UnknownPolicy,
             Some(policy) if policy.contains("compact") => Verdict::Table,
             Some(_) if last_writes[&name] == LastWrite::Deleted && !would_show_write => Verdict::Emptied,
