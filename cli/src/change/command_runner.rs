@@ -1,17 +1,19 @@
 //! Runs the changes of `kr tui` as commands in this process, with their questions, safety rules and journal.
 //!
 //! The user has confirmed the change in the terminal UI before. Yes/no questions are therefore answered with yes, and
-//! questions for a name with the typed text. If another name is required, it is returned to the terminal UI.
+//! questions for a name with the typed text. If another name is required, it is returned to the terminal UI. The command
+//! stops if its targets are no longer those that its dry run has shown.
 
 use std::ffi::OsString;
 use std::io::{self, Cursor};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use kr_client::Options;
 use kr_connect::Connect;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::{Adviser, MigrationSource};
+use kr_ops::identity::Identities;
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
 use kr_tui::change::{Command, CommandInput, CommandResult};
@@ -47,6 +49,16 @@ pub struct CommandRunner {
     pub adviser: Adviser,
     /// Supervisor of a development cluster.
     pub supervisor: Option<Remote>,
+    /// Latest dry run. Only one dialog is open at a time.
+    pub latest_preview: Mutex<Preview>,
+}
+
+/// Dry run whose result a dialog shows.
+#[derive(Default)]
+pub struct Preview {
+    /// Command line of the change itself.
+    words: Vec<String>,
+    identities: Arc<OnceLock<Identities>>,
 }
 
 impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
@@ -114,7 +126,21 @@ impl CommandRunner {
         CommandResult { code, output: stdout.text(), said: stderr.text(), ..asked }
     }
 
+    /// Returns a new preview for a dry run, and the same one for the change that follows it.
+    fn preview_of(&self, words: &[String]) -> Option<Arc<OnceLock<Identities>>> {
+        let mut latest = self.latest_preview.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut words = words.to_vec();
+        if let Some(index) =
+            words.iter().take_while(|word| *word != "--").position(|word| word == "--dry-run")
+        {
+            words.remove(index);
+            *latest = Preview { words: words.clone(), identities: Arc::default() };
+        }
+        (latest.words == words).then(|| Arc::clone(&latest.identities))
+    }
+
     fn carry_out(&self, words: &[String], io: Io) -> u8 {
+        let preview = self.preview_of(words);
         // The time zone is set per thread, and this is not the thread of the terminal UI.
         let _zone = zone::choose(self.global.utc);
         let words =
@@ -123,6 +149,7 @@ impl CommandRunner {
         let mut context =
             Context::new(self.program, global, self.config.clone(), self.environment.clone(), io);
         context.known_options = Some(self.client.clone());
+        context.preview = preview;
         (self.program.run_line)(words, context).0
     }
 }

@@ -56,19 +56,15 @@ impl Question<'_> {
 
 /// Asks for confirmation unless `yes` is true. Returns an error if the user declines.
 pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Result<(), CliError> {
-    confirm_for(None, context, question, yes)
+    if yes { Ok(()) } else { confirm_for(None, context, question) }
 }
 
-/// Like [`confirm`]. With the name and the URLs of a service, it shows these instead of the cluster.
+/// Asks for confirmation. With the name and the URLs of a service, it shows these instead of the cluster.
 pub fn confirm_for(
     service: Option<&str>,
     context: &mut Context,
     question: &Question<'_>,
-    yes: bool,
 ) -> Result<(), CliError> {
-    if yes {
-        return Ok(());
-    }
     let refused = |why: &str| CliError::new(Kind::Refused, format!("did not {}: {why}", question.action));
     if !context.io.is_interactive() {
         return Err(refused("confirmation required, but there is no terminal").hint(question.without_person));

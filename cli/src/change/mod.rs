@@ -13,6 +13,7 @@ pub mod command_runner;
 pub mod confirm;
 pub(crate) mod connectors;
 pub mod journal;
+mod permission;
 pub mod reassignment;
 pub mod resource_configs;
 pub mod topic_deletion;
@@ -22,10 +23,7 @@ use std::pin::Pin;
 use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::journal::{ChangeEnd, Outcome};
-use kr_client::options::service::Service;
-use kr_client::safety::Guard;
 use kr_client::undo::UndoData;
-use kr_connect::Connect;
 use kr_ops::change::{Change, Intent};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::error::Kind;
@@ -36,11 +34,10 @@ use kr_ops::review::state::State;
 use kr_ops::review::verdict::Warning;
 use kr_ops::review::{Review, Risk, read};
 use kr_ops::send::{SendOptions, Sent, Target};
-use kr_registry::Registry;
 use kr_text::causes::with_causes;
 
 use crate::args::ChangeArgs;
-use crate::change::confirm::{Question, confirm_for};
+use crate::change::permission::{PermittedChange, check_and_confirm};
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
 use crate::context::open_change::open_journal_entry;
@@ -188,7 +185,7 @@ fn start<'a>(
             return Ok(Sent::default());
         }
 
-        let Some(PermittedChange { cluster_id }) = check_and_confirm(context, review, change).await? else {
+        let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed, change).await? else {
             return kr_ops::send::validate(&client, reviewed.intent()).await;
         };
         context.open_change = open_journal_entry(context, review, cluster_id);
@@ -268,8 +265,7 @@ pub async fn carry_out<T>(
     report: &mut Report<T>,
     send: impl AsyncFnOnce(&mut Context, &mut Report<T>) -> Result<Option<UndoData>, CliError>,
 ) -> Result<bool, CliError> {
-    let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed.review(), change).await?
-    else {
+    let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed, change).await? else {
         return Ok(false);
     };
     context.open_change = open_journal_entry(context, reviewed.review(), cluster_id);
@@ -342,120 +338,6 @@ fn change_end(
     }
 }
 
-/// Change that was permitted.
-struct PermittedChange {
-    cluster_id: Option<String>,
-}
-
-/// Servers that a change is sent to.
-struct Servers {
-    client: Option<Client>,
-    registry: Option<Registry>,
-    connect: Option<Connect>,
-}
-
-impl Servers {
-    async fn of(context: &mut Context, review: &Review) -> Result<Self, CliError> {
-        let changes = |service| review.operations.iter().any(|operation| operation.service() == service);
-        let registry =
-            if changes(Some(Service::Registry)) { Some(context.required_registry()?) } else { None };
-        let connect = if changes(Some(Service::Connect)) { context.connect()? } else { None };
-
-        // A service is changed without its brokers. But only they can tell the cluster of a registry.
-        let has_service = registry.is_some() || connect.is_some();
-        let must_identify = registry.is_some() && context.config.safety.expect_cluster_id.is_some();
-        let needs_brokers = !has_service || changes(None) || must_identify;
-        let client = if needs_brokers { Some(context.client().await?) } else { None };
-        Ok(Self { client, registry, connect })
-    }
-
-    fn guards(&self) -> impl Iterator<Item = &Guard> {
-        let of_client = self.client.iter().map(|client| &*client.options().guard);
-        of_client
-            .chain(self.registry.iter().map(Registry::guard))
-            .chain(self.connect.iter().map(Connect::guard))
-    }
-
-    async fn cluster_id(&self) -> Option<String> {
-        match &self.connect {
-            Some(connect) => connect.worker().await.ok()?.kafka_cluster_id,
-            None => self.client.as_ref()?.view().cluster_id.clone(),
-        }
-    }
-
-    /// Names the service, for the question.
-    fn service(&self) -> Option<String> {
-        let registry =
-            self.registry.as_ref().map(|registry| format!("schema registry {}", registry.urls().join(",")));
-        registry.or_else(|| Some(format!("Kafka Connect {}", self.connect.as_ref()?.urls().join(","))))
-    }
-}
-
-/// Checks a change against the options, the context and the user's answer, and then lets the guards of the servers pass its
-/// operations. A dry run prints the verdict, checks the user's rights, and returns `None`.
-async fn check_and_confirm(
-    context: &mut Context,
-    review: &Review,
-    change: &ChangeArgs,
-) -> Result<Option<PermittedChange>, CliError> {
-    let servers = Servers::of(context, review).await?;
-    if context.config.safety.read_only && !change.dry_run {
-        let name = context.config.context_name().unwrap_or_default();
-        let message = format!("did not {}: context \"{name}\" is read-only", review.action);
-        return Err(CliError::new(Kind::Refused, message)
-            .hint("use --dry-run to see what it would do, or select another context"));
-    }
-
-    // The review has missed the data of a broker whose address leads to another cluster.
-    servers.client.iter().try_for_each(Client::check_broker_addresses)?;
-    let cluster_id = servers.cluster_id().await;
-    check_limits(context, review, cluster_id.as_deref())?;
-    if change.dry_run {
-        print_verdict(context, review);
-        servers.guards().for_each(Guard::begin_dry_run);
-        if let Some(client) = &servers.client {
-            client.check_operations(&review.operations).await?;
-        }
-        return Ok(None);
-    }
-
-    // The user should know what the preview could not see before answering.
-    context.print_incomplete();
-    ask_if_required(context, review, change, cluster_id.as_deref(), servers.service().as_deref())?;
-
-    for operation in &review.operations {
-        servers.guards().for_each(|guard| guard.consent(*operation));
-    }
-    let identity = match &servers.client {
-        Some(client) => cluster_identity(client, &context.environment),
-        None => cluster_id,
-    };
-    Ok(Some(PermittedChange { cluster_id: identity }))
-}
-
-/// Returns an error if the context expects another cluster, or allows only smaller changes.
-fn check_limits(context: &Context, review: &Review, cluster_id: Option<&str>) -> Result<(), CliError> {
-    let safety = &context.config.safety;
-    let refused = |why: String| CliError::new(Kind::Refused, format!("did not {}: {why}", review.action));
-    if let Some(mismatch) = safety.unexpected_cluster(cluster_id) {
-        let is_of_connect =
-            review.operations.iter().any(|operation| operation.service() == Some(Service::Connect));
-        let addresses = if is_of_connect { Service::Connect.url_property() } else { "bootstrap_servers" };
-        return Err(refused(mismatch)
-            .hint(format!("the configured addresses now belong to another cluster; check {addresses}")));
-    }
-    let Some(most) = safety.max_blast else { return Ok(()) };
-    let size = if review.partitions > most {
-        format!("changes {} partitions", review.partitions)
-    } else if review.targets.len() > most {
-        format!("has {} targets", review.targets.len())
-    } else {
-        return Ok(());
-    };
-    Err(refused(format!("it {size}, but the context allows only {most} per command (max_blast)"))
-        .hint("run it in smaller steps, or select a context with a higher limit"))
-}
-
 /// Derives the journal outcome from a report.
 fn outcome_of<T>(report: &Report<T>) -> Outcome {
     match (report.failures.is_empty(), report.items.is_empty()) {
@@ -481,48 +363,4 @@ fn is_unknown(error: &CliError) -> bool {
         cause.downcast_ref().is_some_and(kr_client::Error::may_have_been_done)
             || cause.downcast_ref().is_some_and(kr_registry::Error::may_have_been_done)
     })
-}
-
-/// Asks for confirmation if the risk, the context or the command requires it.
-fn ask_if_required(
-    context: &mut Context,
-    review: &Review,
-    change: &ChangeArgs,
-    cluster_id: Option<&str>,
-    service: Option<&str>,
-) -> Result<(), CliError> {
-    let is_protected = context.config.safety.protects(&review.operations);
-    // The name of a protected target must be typed, and `--yes` in a script does not replace that.
-    if is_protected && !context.io.is_interactive() {
-        let message = format!(
-            "did not {}: the context protects this operation, and --yes does not override that",
-            review.action
-        );
-        return Err(CliError::new(Kind::Refused, message)
-            .hint("run it at a terminal, or select a context that does not protect it"));
-    }
-
-    let is_risky = match review.risk {
-        Risk::Routine => false,
-        Risk::Careful => context.io.is_interactive(),
-        Risk::Lossy => true,
-    };
-    if !is_risky && !is_protected && !change.always_asks {
-        return Ok(());
-    }
-
-    let must_type_name = is_protected || context.config.safety.type_name;
-    let name_to_type = must_type_name.then(|| match review.targets.as_slice() {
-        [only_target] => only_target.clone(),
-        _ => context.config.context_name().unwrap_or("yes").to_owned(),
-    });
-    let question = Question {
-        action: &review.action,
-        effects: &review.effects,
-        cluster_id,
-        type_to_agree: name_to_type.as_deref(),
-        without_person: "check it with --dry-run, then repeat with --yes",
-    };
-    let is_confirmed_by_option = change.confirm.yes && !is_protected;
-    confirm_for(service, context, &question, is_confirmed_by_option)
 }

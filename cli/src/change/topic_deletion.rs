@@ -118,7 +118,8 @@ async fn select_topics(
     context: &mut Context,
     failures: &mut Vec<Failure>,
 ) -> Result<Vec<Topic>, CliError> {
-    let mut found = args.topics.find_with_ids(&args.ids, context, args.include_internal).await?;
+    let mut found =
+        args.topics.for_deletion().find_with_ids(&args.ids, context, args.include_internal).await?;
     Box::pin(confirm_absence(&context.client().await?, &mut found)).await?;
 
     let mut topics = Vec::new();
@@ -126,7 +127,7 @@ async fn select_topics(
         match topic {
             Ok(topic) => {
                 if !args.include_internal {
-                    refuse_internal(&topic, "deleting it loses committed offsets or transactions")?;
+                    refuse_internal(&topic)?;
                 }
                 topics.push(topic);
             }

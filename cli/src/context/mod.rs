@@ -32,6 +32,7 @@ use kr_client::{Client, Options, Route};
 use kr_connect::Connect;
 use kr_kafka::properties::Properties;
 use kr_ops::error::Kind;
+use kr_ops::identity::Identities;
 use kr_ops::reassign::throttle_alarm::ThrottleAlarm;
 use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
@@ -78,6 +79,8 @@ pub struct Context {
     pub(crate) deadline: Deadline,
     /// Change in progress.
     pub(crate) open_change: Option<JournalEntry>,
+    /// Objects that the dry run of a dialog has shown, if the terminal UI runs the command.
+    pub(crate) preview: Option<Arc<OnceLock<Identities>>>,
     /// Cluster that a verb of `kr dev` acts on.
     pub(crate) dev_cluster: OnceLock<String>,
     /// Folder that a verb of `kr migrate` acts on.
@@ -141,6 +144,7 @@ impl Context {
             has_shown: false,
             deadline: Deadline::default(),
             open_change: None,
+            preview: None,
             dev_cluster: OnceLock::new(),
             migration_folder: None,
             rights: Rights::default(),

@@ -8,6 +8,7 @@ mod planned_leaders;
 mod races;
 mod same_risk;
 mod scale;
+mod system_topics;
 mod undo_without_verb;
 
 use kr_test_support::fake::{FakeCluster, batch};

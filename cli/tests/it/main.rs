@@ -90,11 +90,18 @@ struct Setting {
     is_terminal: bool,
     environment: Vec<(String, String)>,
     stdout: Option<Box<dyn Write + Send>>,
+    /// Runs while a confirmation is open, which is then given.
+    meanwhile: Option<Box<dyn FnOnce() + Send>>,
 }
 
 impl Setting {
     fn clean() -> Self {
-        Self { stdin: Vec::new(), is_terminal: false, environment: Vec::new(), stdout: None }
+        Self { stdin: Vec::new(), is_terminal: false, environment: Vec::new(), stdout: None, meanwhile: None }
+    }
+
+    /// A terminal whose user confirms the change, but only after something else has happened.
+    fn confirming_after(meanwhile: impl FnOnce() + Send + 'static) -> Self {
+        Self { is_terminal: true, meanwhile: Some(Box::new(meanwhile)), ..Self::clean() }
     }
 }
 
@@ -119,15 +126,34 @@ impl Write for Buffer {
 }
 
 /// Answers questions with prepared lines.
-struct Answers(VecDeque<String>);
+struct Answers {
+    lines: VecDeque<String>,
+    meanwhile: Option<Box<dyn FnOnce() + Send>>,
+}
+
+impl Answers {
+    fn confirm(&mut self, expected: &str) -> bool {
+        match self.meanwhile.take() {
+            Some(meanwhile) => {
+                meanwhile();
+                true
+            }
+            None => self.lines.pop_front().is_some_and(|answer| answer.trim() == expected),
+        }
+    }
+}
 
 impl AnswerSource for Answers {
-    fn agree(&mut self, question: &str) -> std::io::Result<bool> {
-        self.line(question).map(|answer| answer == "yes")
+    fn agree(&mut self, _question: &str) -> std::io::Result<bool> {
+        Ok(self.confirm("yes"))
+    }
+
+    fn confirm_name(&mut self, name: &str) -> std::io::Result<bool> {
+        Ok(self.confirm(name))
     }
 
     fn line(&mut self, _question: &str) -> std::io::Result<String> {
-        Ok(self.0.pop_front().unwrap_or_default())
+        Ok(self.lines.pop_front().unwrap_or_default())
     }
 
     fn secret(&mut self, question: &str) -> std::io::Result<String> {
@@ -136,7 +162,7 @@ impl AnswerSource for Answers {
 
     /// Simulates an editor. The answer has the form `OLD -> NEW`. Without an answer, nothing is saved.
     fn edit(&mut self, text: &str, _extension: &str) -> std::io::Result<Option<String>> {
-        let answer = self.0.pop_front();
+        let answer = self.lines.pop_front();
         let change = answer.as_deref().and_then(|answer| answer.split_once(" -> "));
         Ok(change.map(|(old, new)| text.replace(old, new)))
     }
@@ -144,9 +170,9 @@ impl AnswerSource for Answers {
 
 fn run_in(setting: Setting, args: &[&str]) -> Ran {
     let (stdout, stderr) = (Buffer::default(), Buffer::default());
-    let answers = String::from_utf8_lossy(&setting.stdin).lines().map(str::to_owned).collect();
+    let lines = String::from_utf8_lossy(&setting.stdin).lines().map(str::to_owned).collect();
     let io = Io {
-        ask: Box::new(Answers(answers)),
+        ask: Box::new(Answers { lines, meanwhile: setting.meanwhile }),
         stdin: Some(Box::new(Cursor::new(setting.stdin))),
         stdout: setting.stdout.unwrap_or_else(|| Box::new(stdout.clone())),
         stderr: Box::new(stderr.clone()),

@@ -1,5 +1,7 @@
 //! `kr schema` against a registry in memory. The brokers of the context do not exist, because no command needs them.
 
+use std::sync::Arc;
+
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
 use serde_json::{Value, json};
@@ -347,4 +349,23 @@ fn context_stores_and_exports_its_registry_without_the_secret() {
     );
     let exported = "schema.registry.url=http://r\nbasic.auth.credentials.source=USER_INFO\n# basic.auth.user.info is a secret";
     project.expect("context export new --as java", 0, exported);
+}
+
+#[test]
+fn version_that_is_registered_during_the_question_is_never_deleted() {
+    for (target, code, left) in [("orders-value", 6, json!([1, 2, 3])), ("orders-value@1", 0, json!([2, 3]))]
+    {
+        let project = Arc::new(Project::new());
+        let shared = Arc::clone(&project);
+        let setting = Setting::confirming_after(move || {
+            let fields = format!(r#"{ID},{{"name":"note","type":"string","default":""}}"#);
+            shared.registry.register("orders-value", Format::Avro, &order(&fields), &[]);
+        });
+
+        let environment = vec![("HOME".to_owned(), project.home.path().display().to_string())];
+        let ran = run_in(Setting { environment, ..setting }, &["schema", "delete", target]);
+
+        assert_eq!(ran.code, code, "{}", ran.page());
+        assert_eq!(project.registry.call("GET", "/subjects/orders-value/versions", &Value::Null), left);
+    }
 }

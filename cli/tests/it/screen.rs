@@ -13,8 +13,9 @@ use kr::args::GlobalArgs;
 use kr::change::command_runner::CommandRunner;
 use kr::config::Config;
 use kr::process::environment::Environment;
-use kr_client::Options;
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{NewTopic, TopicPartition};
+use kr_client::safety::Guard;
+use kr_client::{Client, Options};
 use kr_devcluster::{Action, Cluster, Remote, Spec, Target, Up, up};
 use kr_monitor::event::{Change, Event};
 use kr_monitor::poller::PollerCommand;
@@ -34,6 +35,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Terminal UI without a terminal.
 struct Screen {
+    client: Options,
     model: Model,
     messages: Inbox,
     polls: mpsc::UnboundedSender<PollerCommand>,
@@ -62,11 +64,12 @@ impl Screen {
             client: client.clone(),
             registry: Ok(None),
             supervisor,
+            latest_preview: Default::default(),
         });
         let (outbox, messages) = inbox::queues();
         let (polls, wanted_polls) = mpsc::unbounded_channel();
         let (tasks, wanted_tasks) = mpsc::unbounded_channel();
-        let options = kr_monitor::poller::PollOptions::new(client);
+        let options = kr_monitor::poller::PollOptions::new(client.clone());
         tokio::spawn(command_runner::run(runner, options, wanted_polls, wanted_tasks, outbox));
         let settings = Settings {
             cluster: "test".to_owned(),
@@ -79,7 +82,7 @@ impl Screen {
         let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
         let mut model = Model::new(settings, theme, ClusterState::default());
         model.size = (120, 60);
-        Self { model, messages, polls, tasks }
+        Self { client, model, messages, polls, tasks }
     }
 
     fn update(&mut self, msg: Msg) {
@@ -258,6 +261,26 @@ async fn deletion_of_a_topic_is_journalled() {
     let journal = home.path().join(".local/state/kr/journal.jsonl");
     let journal = std::fs::read_to_string(journal).expect("the journal exists");
     assert!(journal.contains("topic.delete") && journal.contains("\"orders\""), "{journal}");
+    cluster.down().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn topic_that_is_replaced_while_the_dialog_is_open_is_not_deleted() {
+    let home = tempfile::tempdir().expect("a temporary directory can be created");
+    let (cluster, mut screen) = start(home.path()).await;
+    screen.press("4 / o r d e r s enter ! G enter");
+    screen.shows("type orders to confirm").await;
+
+    let options = Options { guard: Arc::new(Guard::open()), ..screen.client.clone() };
+    let client = Client::connect(options).await.expect("the cluster runs");
+    let new = NewTopic { name: "orders".to_owned(), ..NewTopic::default() };
+    client.delete_topics(&[("orders", None)]).await.expect("the topic is deleted");
+    client.create_topics(&[new], false).await.expect("the topic is created");
+    screen.write("orders");
+    screen.press("enter");
+
+    screen.shows("created again").await;
+    assert!(client.find_topic("orders").await.expect("the cluster runs").is_some());
     cluster.down().await;
 }
 

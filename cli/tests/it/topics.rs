@@ -314,7 +314,7 @@ fn internal_topics_are_not_deleted_by_accident() {
     [exit 6]
     [stderr]
     error: "__consumer_offsets" is an internal topic of Kafka
-    hint: deleting it loses committed offsets or transactions; use --include-internal to do it anyway
+    hint: without its records, the cluster loses committed offsets or transactions; use --include-internal to do it anyway
     "#);
     assert_eq!(writes(&cluster), 0);
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use kr_kafka::profile::OLDEST_SUPPORTED;
 use kr_text::duration::show_duration;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, TopicId};
 use kr_wire::message::EncodeError;
 use kr_wire::primitives::DecodeError;
 
@@ -98,6 +98,18 @@ pub enum Error {
     /// An address leads to another cluster. No change was sent to it.
     #[error(transparent)]
     OtherCluster(#[from] Box<OtherCluster>),
+    /// A broker has another topic with the expected name. No change of it was sent.
+    #[error("did not change topic \"{topic}\": at {address} it has the id {found} instead of {expected}")]
+    OtherTopic {
+        /// Name of both topics.
+        topic: String,
+        /// Address of the broker.
+        address: Address,
+        /// Id at the broker.
+        found: TopicId,
+        /// Id of the topic to change.
+        expected: TopicId,
+    },
     /// The address of a broker leads to another one, or may do so.
     #[error("cannot reach broker {id} at {address}: {reason}")]
     WrongBroker {
@@ -326,7 +338,7 @@ impl Error {
             Self::Options(_) | Self::Encode { .. } | Self::Closed(_) | Self::BeingDeleted { .. } => {
                 ErrorClass::Caller
             }
-            Self::Refused(_) => ErrorClass::Refused,
+            Self::Refused(_) | Self::OtherTopic { .. } => ErrorClass::Refused,
             Self::Security { source, .. } if source.is_denial() => ErrorClass::Denied,
             Self::NoBroker { source: Some(source), .. } if source.class() == ErrorClass::Denied => {
                 ErrorClass::Denied
@@ -383,6 +395,10 @@ impl Error {
             ),
             Self::NoAnswer { .. } => Some("if the broker is only slow, allow more time with --timeout"),
             Self::OtherCluster(other) => Some(other.hint()),
+            Self::OtherTopic { .. } => Some(
+                "if the topic was just created again, repeat the command; otherwise that address leads to another \
+                 cluster with the same cluster id, and needs --address-map",
+            ),
             Self::WrongBroker { .. } => Some(
                 "each broker needs its own address: check the address map, forwarded ports and advertised.listeners",
             ),

@@ -264,6 +264,17 @@ impl Client {
         typed::<R>(self.send_once(route, purpose, wait, AnyRequest::of::<R>(&build)).await)
     }
 
+    /// Sends a request without retries on this connection.
+    pub(crate) async fn once_on<R: Call>(
+        &self,
+        connection: &Connection,
+        wait: Duration,
+        build: impl Fn(i16) -> R + Sync,
+    ) -> Result<ResponseWithOrigin<R::Response>, Error> {
+        let build = |version| build(version).encode_body(version);
+        typed::<R>(self.send_on(connection, wait, AnyRequest::of::<R>(&build)).await)
+    }
+
     fn send_with_retries<'a>(
         &'a self,
         route: Route<'a>,
@@ -295,11 +306,17 @@ impl Client {
         wait: Duration,
         request: AnyRequest<'a>,
     ) -> BoxFuture<'a, Result<AnyResponse, Error>> {
-        Box::pin(async move {
-            let connection = self.reach(route, purpose).await?;
-            let answer = self.ask_on(&connection, wait, request);
-            self.read(request, self.while_listed(connection.address(), answer).await?)
-        })
+        Box::pin(async move { self.send_on(&*self.reach(route, purpose).await?, wait, request).await })
+    }
+
+    async fn send_on(
+        &self,
+        connection: &Connection,
+        wait: Duration,
+        request: AnyRequest<'_>,
+    ) -> Result<AnyResponse, Error> {
+        let answer = self.ask_on(connection, wait, request);
+        self.read(request, self.while_listed(connection.address(), answer).await?)
     }
 
     async fn ask_on(

@@ -1,21 +1,21 @@
 //! Changes to a cluster as data. Single commands, `kr apply`, `kr undo` and `kr tui` differ only in how they arrive at an
 //! [`Intent`]. Its risk, warnings and refusals come from [`crate::review`], and [`crate::send`] sends it.
 //!
-//! The types have no behaviour. A [`Change`] is one step, with all the objects that are sent together.
+//! A [`Change`] is one step, with all the objects that are sent together.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Address;
 use kr_client::admin::{
-    Acl, CommittedOffset, Election, GroupType, MemberName, NewOffset, NewTopic, OpenTransaction, Principal,
-    Reassignment, TopicPartition, UpgradeType,
+    Acl, CommittedOffset, ConfigTarget, Election, GroupType, MemberName, NewOffset, NewTopic,
+    OpenTransaction, Principal, Reassignment, TopicPartition, UpgradeType,
 };
 use kr_client::cluster_view::Topic;
 use kr_client::options::Secret;
 use kr_client::undo::QuotaBefore;
 use kr_health::FaultTolerance;
 use kr_kafka::scram::ScramMechanism;
-use kr_wire::ids::{DirectoryId, NodeId};
+use kr_wire::ids::{DirectoryId, NodeId, TopicId};
 
 use crate::acl::right::Right;
 use crate::config::key_change::{KeyChange, TargetName};
@@ -158,6 +158,8 @@ pub struct PartitionIncrease {
 pub struct Trim {
     /// Partition.
     pub partition: TopicPartition,
+    /// Id of the topic whose offsets these are, if the cluster has ids.
+    pub topic_id: Option<TopicId>,
     /// Current log start offset.
     pub start: i64,
     /// High watermark.
@@ -435,6 +437,36 @@ impl Change {
             .filter(|(one, leader)| one.to.first() != leader.as_ref())
             .map(|(one, _)| one.partition.clone());
         vec![moves.into(), Self::ElectLeaders(Election::Preferred, elected.collect())]
+    }
+
+    /// Returns the names of the topics that the step changes or refers to, except those that it creates.
+    pub fn topics(&self) -> BTreeSet<&str> {
+        match self {
+            Self::AddPartitions(increases) => increases.iter().map(|more| more.topic.as_str()).collect(),
+            Self::TrimPartitions(trims) => trims.iter().map(|trim| &*trim.partition.topic).collect(),
+            Self::DeleteTopics(topics) => topics.iter().map(|(topic, _)| topic.name.as_str()).collect(),
+            Self::SetConfigs(changes, _) => {
+                let names = changes.iter().filter_map(|change| match &change.target {
+                    ConfigTarget::Topic(name) if !change.is_idle() => Some(name.as_str()),
+                    _ => None,
+                });
+                names.collect()
+            }
+            Self::MoveReplicas(step) => step.partitions().into_iter().map(|name| &*name.topic).collect(),
+            Self::CancelMoves(under_way) => under_way.keys().map(|name| &*name.topic).collect(),
+            Self::MoveDirectories(moves) => moves.iter().map(|one| &*one.partition.topic).collect(),
+            Self::ElectLeaders(_, partitions) => partitions.iter().map(|name| &*name.topic).collect(),
+            Self::CreateGroups(groups) | Self::SetOffsets(groups) => {
+                groups.iter().flat_map(|group| &group.offsets).map(|edit| &*edit.partition.topic).collect()
+            }
+            Self::CopyRecords(copy) => copy.topics.iter().map(|topic| topic.name.as_str()).collect(),
+            Self::ResendRecords(resend) => {
+                resend.targets.iter().map(|target| target.topic.as_str()).chain([&*resend.source]).collect()
+            }
+            Self::GenerateRecords(load) if !load.is_temporary => [load.topic.as_str()].into(),
+            Self::AbortTransactions(open) => open.iter().map(|one| &*one.topic_partition.topic).collect(),
+            _ => BTreeSet::new(),
+        }
     }
 
     /// Returns true if the step changes the schema registry or Kafka Connect, and not the brokers.

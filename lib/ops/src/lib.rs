@@ -26,6 +26,7 @@ pub mod error;
 pub mod export;
 pub mod facts;
 pub mod group;
+pub mod identity;
 pub mod manifest;
 pub mod observer;
 pub mod partition;

@@ -159,6 +159,7 @@ fn access(
         adviser: context.adviser(),
         supervisor,
         migration,
+        latest_preview: Default::default(),
     };
     Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })
 }

@@ -8,11 +8,13 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 use kr_client::cluster_view::Topic;
-use kr_client::{Error, ResourceName};
+use kr_client::{Error, ErrorCode, ResourceName};
+use kr_kafka::topic_name::{REMOTE_LOG_METADATA, system_owner};
 use kr_ops::error::Kind;
 use kr_ops::report::{Failure, successes};
 use kr_ops::topic::lookup::confirm_absence;
 use kr_ops::topic::pattern::NamePattern;
+use kr_text::list::comma_separated;
 use kr_wire::ids::{TopicId, parse_uuid_text};
 
 use super::names::TopicNames;
@@ -33,6 +35,9 @@ pub struct TopicSelection {
     /// Treat names as name prefixes
     #[arg(long)]
     prefix: bool,
+    /// True if the command deletes the topics or their records.
+    #[arg(skip)]
+    is_for_deletion: bool,
 }
 
 /// Selected topics, or the reasons why they were not found.
@@ -41,12 +46,18 @@ pub type Selected = Vec<(String, Result<Topic, Error>)>;
 impl TopicSelection {
     /// Selects topics by names that the command has already parsed.
     pub fn of(names: Vec<String>, regex: bool, prefix: bool) -> Self {
-        Self { names: TopicNames::of(names), regex, prefix }
+        Self { names: TopicNames::of(names), regex, prefix, is_for_deletion: false }
     }
 
     /// Selects topics by their literal names.
     pub fn named(names: TopicNames) -> Self {
-        Self { names, regex: false, prefix: false }
+        Self { names, ..Self::default() }
+    }
+
+    /// Returns the selection for a command that deletes. As with hidden files in a shell, its patterns match the topics of
+    /// Kafka's tools only if they begin like them.
+    pub fn for_deletion(&self) -> Self {
+        Self { is_for_deletion: true, ..self.clone() }
     }
 
     /// Returns the selected topics. Patterns match internal topics only if `with_internal` is true; literal names
@@ -69,6 +80,9 @@ impl TopicSelection {
         let mut topics = client.list_topics().await?;
         let matches = |topic: &Topic| patterns.iter().any(|pattern| pattern.matches(&topic.name));
         topics.retain(|topic| matches(topic) && (with_internal || !topic.is_internal));
+        if self.is_for_deletion && !with_internal {
+            leave_out_system_topics(&mut topics, &patterns, context);
+        }
         print_matched_topics(context, &topics);
         Ok(topics.into_iter().map(|topic| (topic.name.clone(), Ok(topic))).collect())
     }
@@ -87,7 +101,17 @@ impl TopicSelection {
         let client = context.client().await?;
         for (id, name) in client.topic_names(&parse_ids(ids)?).await? {
             match name {
-                Ok(name) => found.extend(client.describe_topics(&[&name]).await?),
+                Ok(name) => match client.describe_topics(&[&name]).await?.pop() {
+                    // The topic was replaced between the two requests.
+                    Some((_, Ok(topic))) if topic.id != Some(id) => {
+                        let what = format!("find a topic with id {id}");
+                        found.push((
+                            id.to_string(),
+                            Err(Error::broker(what, ErrorCode::UNKNOWN_TOPIC_ID, None)),
+                        ));
+                    }
+                    described => found.extend(described),
+                },
                 Err(error) => found.push((id.to_string(), Err(error))),
             }
         }
@@ -155,6 +179,18 @@ impl TopicSelection {
     }
 }
 
+fn leave_out_system_topics(topics: &mut Vec<Topic>, patterns: &[NamePattern], context: &mut Context) {
+    let is_named =
+        |name: &str| patterns.iter().any(|pattern| pattern.names_system_topics() && pattern.matches(name));
+    let spared = topics.extract_if(.., |topic| system_owner(&topic.name).is_some() && !is_named(&topic.name));
+    let names = comma_separated(spared.map(|topic| topic.name));
+    if !names.is_empty() {
+        context.note(&format!(
+            "left out the topics of Kafka and its tools, which need --include-internal: {names}"
+        ));
+    }
+}
+
 /// Prints the topics that matched a pattern.
 fn print_matched_topics(context: &mut Context, topics: &[Topic]) {
     let mut names: Vec<&str> =
@@ -183,11 +219,17 @@ fn parse_ids(ids: &[String]) -> Result<Vec<TopicId>, CliError> {
 }
 
 /// Returns an error if the topic is an internal one.
-pub fn refuse_internal(topic: &Topic, what_is_lost: &str) -> Result<(), CliError> {
+pub fn refuse_internal(topic: &Topic) -> Result<(), CliError> {
     if !topic.is_internal {
         return Ok(());
     }
+
+    let lost = match topic.name.as_str() {
+        REMOTE_LOG_METADATA => "all records in tiered storage",
+        _ => "committed offsets or transactions",
+    };
     let message = format!("\"{}\" is an internal topic of Kafka", topic.name);
-    Err(CliError::new(Kind::Refused, message)
-        .hint(format!("{what_is_lost}; use --include-internal to do it anyway")))
+    Err(CliError::new(Kind::Refused, message).hint(format!(
+        "without its records, the cluster loses {lost}; use --include-internal to do it anyway"
+    )))
 }

@@ -116,3 +116,46 @@ fn ratio_in_another_spelling_is_no_change() {
     fixture.cluster.state().topics.get_mut("orders").unwrap().configs = configs;
     assert_unchanged(&fixture, &fixture.line("topic config set orders min.cleanable.dirty.ratio=1 --yes"));
 }
+
+#[test]
+fn topic_that_is_replaced_just_before_its_deletion_stays() {
+    let fixture = racing(ApiKey::DeleteTopics, 1, |state| state.recreate_topic("orders"));
+
+    let ran = fixture.line("topic delete orders --yes");
+
+    assert!(ran.code == 1 && fixture.has("orders"), "{}", ran.page());
+}
+
+#[test]
+fn broker_without_topic_ids_deletes_by_name() {
+    let fixture = Fixture::with("");
+    fixture.cluster.state().apis.insert(ApiKey::DeleteTopics as i16, (1, 5));
+
+    assert_eq!(fixture.line("topic delete orders --yes").code, 0);
+    assert!(!fixture.has("orders"));
+}
+
+#[test]
+fn plan_stops_at_a_topic_that_was_replaced_during_an_earlier_step() {
+    // The first request only validates the new topic.
+    let fixture = racing(ApiKey::CreateTopics, 2, |state| state.recreate_topic("orders"));
+    let topics = "topics:\n  - {name: new, partitions: 1}\n  - {name: orders, partitions: 5}\n";
+
+    let ran = apply(&fixture, &format!("kind: kr.cluster/v1\n{topics}"));
+
+    assert!(ran.code == 6 && ran.stderr.contains("created again"), "{}", ran.page());
+    assert_eq!(fixture.cluster.state().topics["orders"].partitions.len(), 3);
+    assert_eq!(fixture.line("undo last --yes").code, 0);
+    assert!(!fixture.has("new"));
+}
+
+#[test]
+fn later_wave_leaves_a_replaced_topic_alone() {
+    let fixture = racing(ApiKey::AlterPartitionReassignments, 1, |state| state.recreate_topic("orders"));
+    let plan = fixture.plan(0..2, "[2,1]");
+
+    let ran = fixture.kr(&["reassign", "run", &plan, "--wave", "1", "--yes"]);
+
+    assert!(ran.code == 6 && ran.stderr.contains("created again"), "{}", ran.page());
+    assert_eq!(fixture.cluster.state().partition("orders", 1).replicas, [1, 2, 3]);
+}

@@ -6,6 +6,7 @@ mod topic_users;
 pub mod worker;
 
 use std::fs;
+use std::sync::Arc;
 
 use kr_test_support::fake::FakeCluster;
 use serde_json::{Value, json};
@@ -103,6 +104,30 @@ fn list_shows_the_state_of_the_tasks_with_one_request() {
     assert_eq!(project.worker.state().requests.len(), 1);
     assert_eq!(project.run("connect list --state failed -o name").stdout, "archive\n");
     assert_eq!(project.run("connect list m* -o name").stdout, "mirror\n");
+}
+
+#[test]
+fn connector_that_is_replaced_during_the_question_never_changes() {
+    for line in ["connect delete mirror", "connect stop mirror", "connect offset reset mirror"] {
+        for is_replaced in [true, false] {
+            let project = Arc::new(Project::new());
+            if line.contains("offset") {
+                assert_eq!(project.run("connect stop mirror").code, 0);
+            }
+            let changes = project.changes();
+            let shared = Arc::clone(&project);
+            let setting = Setting::confirming_after(move || {
+                let name = if is_replaced { "mirror" } else { "archive" };
+                shared.worker.state().connectors.get_mut(name).unwrap().config["file"] = "/other".into();
+            });
+
+            let environment = vec![("HOME".to_owned(), project.home.path().display().to_string())];
+            let ran = run_in(Setting { environment, ..setting }, &Vec::from_iter(line.split(' ')));
+
+            assert_eq!(ran.code, if is_replaced { 6 } else { 0 }, "{line}\n{}", ran.page());
+            assert_eq!(project.changes() == changes, is_replaced, "{line}");
+        }
+    }
 }
 
 #[test]

@@ -25,7 +25,7 @@ const MORE_ROWS: &[Row] = &[
 /// Nouns whose commands change only local files, a dev cluster or an HTTP service.
 const WITHOUT_BROKERS: &[&str] = &["connect ", "context ", "dev ", "migrate ", "schema "];
 
-fn writing_commands() -> impl Iterator<Item = &'static Row> {
+pub(super) fn writing_commands() -> impl Iterator<Item = &'static Row> {
     all().filter(|row| !matches!(row.effect, Effect::Reads | Effect::Local)).chain(MORE_ROWS)
 }
 
@@ -103,6 +103,37 @@ fn topic_is_not_deleted_if_its_review_has_reached_another_cluster() {
 
     expect_failure(&test.run("topic delete", "orders --yes", &[]), 4).unwrap();
     assert!(test.writes().is_empty());
+}
+
+/// Containers of the same image have the same cluster id, but other topic ids.
+#[test]
+fn second_cluster_with_the_same_id_loses_no_record() {
+    let lines = [
+        ("topic trim", "orders --to end"),
+        ("topic delete", "orders"),
+        ("topic config set", "orders retention.ms=1"),
+    ];
+    for (leaf, args) in lines {
+        let mut test = TestRun::new();
+        let second = cross(&test, &[1, 2, 3]);
+        second.state().cluster_id = test.cluster.state().cluster_id;
+        second.state().recreate_topic("orders");
+        test.servers = test.cluster.bootstrap().remove(0);
+        let configs = second.state().topics["orders"].configs.clone();
+
+        let ran = test.run(leaf, args, &["--yes"]);
+
+        let state = second.state();
+        let is_intact = state.topics.get("orders").is_some_and(|orders| {
+            orders.configs == configs && orders.partitions.iter().all(|partition| partition.start == 0)
+        });
+        assert!(is_intact, "{leaf}\n{}", ran.page());
+        assert!(
+            leaf != "topic trim" || ran.code == 6 && ran.stderr.contains("--address-map"),
+            "{}",
+            ran.page()
+        );
+    }
 }
 
 #[test]

@@ -29,6 +29,11 @@ pub enum ChangePolicy {
 
 /// Starts the cluster.
 pub fn start(policy: ChangePolicy) -> FakeCluster {
+    start_with(policy, |_| {})
+}
+
+/// Starts the cluster, with a function that edits the responses of this file.
+pub fn start_with(policy: ChangePolicy, edit: impl Fn(&mut ResponseKind) + Send + 'static) -> FakeCluster {
     let cluster = FakeCluster::start(3);
     let port = cluster.bootstrap()[0].rsplit_once(':').unwrap().1.parse().unwrap();
     let mut state = cluster.state();
@@ -53,7 +58,8 @@ pub fn start(policy: ChangePolicy) -> FakeCluster {
             return Some(respond(seen, refusal));
         }
         let mut done = done.lock().unwrap();
-        let answer = answer(&request, port, &done)?;
+        let mut answer = answer(&request, port, &done)?;
+        edit(&mut answer);
         done.push(key);
         Some(respond(seen, answer))
     });

@@ -9,6 +9,7 @@ mod fixture;
 mod malicious;
 mod names;
 mod pasted_comment;
+mod recreated;
 mod refusal;
 mod rows;
 mod secrets;
@@ -43,7 +44,10 @@ impl TestRun {
     }
 
     fn with(policy: ChangePolicy) -> Self {
-        let cluster = fixture::start(policy);
+        Self::on(fixture::start(policy))
+    }
+
+    fn on(cluster: FakeCluster) -> Self {
         let servers = cluster.bootstrap().join(",");
         Self { cluster, home: tempfile::tempdir().unwrap(), servers, rules: "" }
     }
@@ -93,6 +97,10 @@ impl TestRun {
             "{servers}" => return self.servers.clone(),
             "{plan}" => r#"{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2]}]}"#,
             "{topics}" => "kind: kr.cluster/v1\ntopics:\n  - name: new\n    partitions: 1\n",
+            "{configs}" => {
+                "kind: kr.cluster/v1\ntopics:\n  - name: payments\n    configs: {retention.ms: 5}\n"
+            }
+            "{prune}" => "kind: kr.cluster/v1\nscope: {topics: [small]}\ntopics: []\n",
             "{offsets}" => "orders,0,0\n",
             "{client}" => "bootstrap.servers=a:9092\n",
             _ => return word.to_owned(),

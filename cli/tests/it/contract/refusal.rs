@@ -70,13 +70,11 @@ fn of_topics(request: &RequestKind) -> Option<ResponseKind> {
         }
         RequestKind::DeleteTopics(asked) => {
             use delete_topics_response::DeletableTopicResult;
-            let mut names = asked.topic_names.clone();
-            names.extend(asked.topics.iter().filter_map(|topic| topic.name.clone()));
-            let result = |name: TopicName| {
-                let result = DeletableTopicResult::default().with_name(Some(name));
-                result.with_error_code(TOPIC).with_error_message(None)
+            let result = |topic: &delete_topics_request::DeleteTopicState| {
+                let result = DeletableTopicResult::default().with_name(topic.name.clone());
+                result.with_topic_id(topic.topic_id).with_error_code(TOPIC).with_error_message(None)
             };
-            DeleteTopicsResponse::default().with_responses(names.into_iter().map(result).collect()).into()
+            DeleteTopicsResponse::default().with_responses(asked.topics.iter().map(result).collect()).into()
         }
         RequestKind::CreatePartitions(asked) => {
             use create_partitions_response::CreatePartitionsTopicResult;

@@ -33,9 +33,11 @@ mod replace_configs;
 mod replica_log;
 mod target_replicas;
 mod tokens;
+mod topic_ids;
 mod topic_partitions;
 mod topics;
 mod transactions;
+mod trim;
 mod users;
 mod visibility;
 mod voters;
@@ -85,6 +87,7 @@ pub use topics::{CreatedTopic, NewPartitions, NewTopic, TopicResult};
 pub use transactions::{
     ListedTransactions, TransactionDescription, TransactionFilter, TransactionListing, is_open_transaction,
 };
+pub use trim::TrimTarget;
 pub use users::{CredentialChange, ScramCredential, UserResults};
 pub(crate) use visibility::Visibility;
 pub use visibility::{Hidden, Listing};

@@ -18,6 +18,7 @@ use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::messages::create_topics_response::CreatableTopicResult;
+use kr_wire::messages::delete_topics_response::DeletableTopicResult;
 use tokio::time::Instant;
 
 use super::{Listing, check_code, wire_text};
@@ -358,26 +359,32 @@ impl Client {
         Ok(ids.iter().map(result).collect())
     }
 
-    /// Deletes topics by name.
-    pub async fn delete_topics(&self, names: &[&str]) -> Result<TopicResult<()>, Error> {
+    /// Deletes topics. One with an id is deleted by that id if the broker can do so (Kafka 2.8), which spares a later topic
+    /// with its name.
+    pub async fn delete_topics(&self, topics: &[(&str, Option<TopicId>)]) -> Result<TopicResult<()>, Error> {
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
-        let all = names.iter().map(|name| (*name).to_owned()).collect();
+        let ids = topics.iter().filter_map(|(name, id)| Some((*name, (*id)?))).collect_map();
+        let names_by_id = ids.iter().map(|(name, id)| (*id, *name)).collect_map();
+        let entry = |name: &String| match ids.get(name.as_str()) {
+            Some(id) => DeleteTopicState::default().with_name(None).with_topic_id(id.0),
+            None => DeleteTopicState::default().with_name(Some(TopicName(wire_text(name)))),
+        };
+
+        let all = topics.iter().map(|(name, _)| (*name).to_owned()).collect();
         self.change_topics("delete topics", all, 1, async |names, wait| {
             let build = |version| {
                 let request = DeleteTopicsRequest::default().with_timeout_ms(timeout_ms);
-                let names = names.iter().map(|name| TopicName(wire_text(name)));
                 match version {
-                    0..6 => request.with_topic_names(names.collect()),
-                    _ => request.with_topics(
-                        names.map(|name| DeleteTopicState::default().with_name(Some(name))).collect(),
-                    ),
+                    0..6 => request
+                        .with_topic_names(names.iter().map(|name| TopicName(wire_text(name))).collect()),
+                    _ => request.with_topics(names.iter().map(entry).collect()),
                 }
             };
             let answer = self.once(Route::Controller, ConnectionUse::Control, wait, build).await?;
-            let results = answer.response.responses.into_iter().filter_map(|result| {
-                let name = result.name?.as_str().to_owned();
-                let what = Attempt::on_topic("delete", &name);
-                Some((name, check_code(what, result.error_code, result.error_message.as_ref())))
+            let results = answer.response.responses.iter().filter_map(|result| {
+                let by_id = names_by_id.get(&TopicId(result.topic_id)).copied();
+                let name = by_id.or(result.name.as_ref().map(|name| name.as_str()))?;
+                Some((name.to_owned(), check_deletion(name, result)))
             });
             Ok(results.collect())
         })
@@ -445,6 +452,16 @@ impl Client {
 
         Ok(names.into_iter().filter_map(|name| done.remove(&name).map(|result| (name, result))).collect())
     }
+}
+
+/// Returns the result of a deletion. A missing topic has one error code, whether its name or its id was sent.
+fn check_deletion(name: &str, result: &DeletableTopicResult) -> Result<(), Error> {
+    let what = Attempt::on_topic("delete", name);
+    if result.error_code == ErrorCode::UNKNOWN_TOPIC_ID.0 {
+        let reason = format!("no topic has its id {} any more", TopicId(result.topic_id));
+        return Err(Error::broker(what, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, Some(&reason)));
+    }
+    check_code(what, result.error_code, result.error_message.as_ref())
 }
 
 /// Adds the successes and permanent errors of the `requested` topics to `done`. Returns the last temporary error.

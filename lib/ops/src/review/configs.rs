@@ -110,6 +110,7 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
     for change in changes {
         for (risk, text) in consequences(change, state) {
             review.raise(risk);
+            review.deletes_records |= risk == Risk::Lossy && change.topic_key().is_some();
             let consequence = Consequence { keeps_data: risk != Risk::Lossy, config: &change.key, text };
             targets_by_consequence.entry(consequence).or_default().push(&change.target);
         }

@@ -42,17 +42,19 @@ pub use self::verdict::{Review, Risk};
 use self::verdict::{Step, Warning};
 use crate::change::{Change, Intent, Source};
 use crate::error::OpsError;
+use crate::identity::Identities;
 
 /// Changes with their review. Only these can be sent, and they cannot be edited any more.
 pub struct Reviewed {
     intent: Intent,
     review: Review,
+    identities: Identities,
 }
 
 impl Reviewed {
     /// Reviews the changes for a cluster in this state.
     pub fn of(state: &State, intent: Intent) -> Self {
-        Self { review: review(state, &intent), intent }
+        Self { review: review(state, &intent), intent, identities: state.identities.clone() }
     }
 
     /// Returns the changes.
@@ -63,6 +65,11 @@ impl Reviewed {
     /// Returns the verdict.
     pub fn review(&self) -> &Review {
         &self.review
+    }
+
+    /// Returns the ids of the reviewed topics.
+    pub fn identities(&self) -> &Identities {
+        &self.identities
     }
 
     /// Fails with exit code 6 if the changes are refused.

@@ -34,6 +34,7 @@ use crate::change::Change;
 use crate::cluster::unconfirmed;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
+use crate::identity::Identities;
 use crate::partition::observe;
 use crate::reassign::throttle;
 use crate::topic::lookup::existing_topics;
@@ -52,6 +53,10 @@ const KEYS_OF_MOVES: &[&str] = &[MIN_ISR, REPLICAS[0], REPLICAS[1]];
 
 /// Reads everything that the review of these changes needs. Fails if this user may not set their throttle.
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
+    // The changes were planned for the topics that the client has seen until now.
+    let mut identities = Identities::default();
+    identities.add_known_topics(client, changes);
+
     // Reading the ACLs discards the client's notes of data that it could not read, so it comes first.
     let access = access(client, changes).await?;
     let only_moves = changes.iter().all(|change| matches!(change, Change::MoveReplicas(_)));
@@ -69,8 +74,8 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
                 read_defaults(client, topics, &mut state).await;
                 read_fenced_brokers(client, topics, &mut state).await;
             }
-            Change::AddPartitions(increases) => {
-                let topics: Vec<&str> = increases.iter().map(|more| more.topic.as_str()).collect();
+            Change::AddPartitions(_) => {
+                let topics = Vec::from_iter(change.topics());
                 state.readers = optional(client, known_readers(client, &topics)).await.0;
             }
             Change::SetFeatures(_, levels) if enables_eligible_leaders(levels) => {
@@ -82,8 +87,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
                 state.cluster_min_isr = values.pop_first().and_then(|(_, mut values)| values.remove(MIN_ISR));
             }
             Change::TrimPartitions(trims) if !trims.is_empty() => {
-                let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
-                let (readers, knows_all) = known_readers(client, &Vec::from_iter(topics)).await;
+                let (readers, knows_all) = known_readers(client, &Vec::from_iter(change.topics())).await;
                 state.readers = readers;
                 state.hides_readers = !knows_all;
             }
@@ -108,7 +112,9 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
             _ => {}
         }
     }
-    Ok(state)
+
+    identities.add_known_topics(client, changes);
+    Ok(State { identities, ..state })
 }
 
 /// Topics that changes touch.
@@ -123,33 +129,24 @@ fn touched(changes: &[Change]) -> Touched<'_> {
     let mut touched = Touched::default();
     for change in changes {
         match change {
-            Change::AddPartitions(increases) => {
-                touched.names.extend(increases.iter().map(|more| more.topic.as_str()))
-            }
-            Change::MoveReplicas(moves) => {
-                touched.names.extend(moves.partitions().into_iter().map(|name| &*name.topic))
-            }
-            Change::CancelMoves(under_way) => touched.names.extend(under_way.keys().map(|name| &*name.topic)),
-            Change::ElectLeaders(_, partitions) => {
-                touched.names.extend(partitions.iter().map(|name| &*name.topic))
-            }
+            Change::AddPartitions(_)
+            | Change::MoveReplicas(_)
+            | Change::CancelMoves(_)
+            | Change::ElectLeaders(..) => touched.names.extend(change.topics()),
             Change::UnregisterBroker(_) => touched.is_all = true,
-            Change::SetConfigs(changes, _) => {
-                for change in changes.iter().filter(|change| !change.is_idle()) {
-                    match &change.target {
-                        ConfigTarget::Topic(name) => touched.names.extend([name.as_str()]),
-                        _ => {
-                            let affects_topics =
-                                change.topic_key().is_some() || RATES.contains(&change.key.as_str());
-                            touched.is_all |= affects_topics;
-                        }
-                    }
-                }
+            Change::SetConfigs(edits, _) => {
+                touched.names.extend(change.topics());
+                touched.is_all |= edits.iter().any(reaches_all_topics);
             }
             _ => {}
         }
     }
     touched
+}
+
+fn reaches_all_topics(change: &KeyChange) -> bool {
+    let affects_topics = change.topic_key().is_some() || RATES.contains(&change.key.as_str());
+    affects_topics && !change.is_idle() && !matches!(change.target, ConfigTarget::Topic(_))
 }
 
 /// Reads the topics that the changes touch, with their reassignments and the brokers that run. `keys` limits their configs.

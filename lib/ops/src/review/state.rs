@@ -13,6 +13,7 @@ use kr_kafka::scram::ScramMechanism;
 use kr_wire::ids::NodeId;
 
 use crate::acl::right::Right;
+use crate::identity::Identities;
 use crate::partition::observe::Replicas;
 use crate::topic::readers::Reader;
 
@@ -47,6 +48,8 @@ pub struct State {
     pub hides_offsets: bool,
     /// ACLs and identities.
     pub access: AccessState,
+    /// Ids of the topics that the changes are meant for.
+    pub identities: Identities,
 }
 
 impl Default for State {
@@ -66,6 +69,7 @@ impl Default for State {
             hides_topics: false,
             hides_offsets: false,
             access: AccessState::default(),
+            identities: Identities::default(),
         }
     }
 }

@@ -6,6 +6,7 @@ use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
+use kr_kafka::topic_name::system_owner;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 
@@ -121,7 +122,7 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     review.warn(state.hides_readers.then(|| unknown.to_owned()));
     review.warn(state.readers.iter().filter_map(unread_warning));
 
-    let effect = |Trim { partition, start, end, new_start }: &Trim| {
+    let effect = |Trim { partition, start, end, new_start, .. }: &Trim| {
         format!(
             "{partition}: deletes {} of {} records, from {start} to {new_start}",
             new_start - start,
@@ -129,6 +130,7 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
         )
     };
     let records: i64 = trims.iter().map(|trim| trim.new_start - trim.start).sum();
+    review.deletes_records |= records > 0;
     let action =
         format!("delete up to {} of {}", counted(records, "record"), counted(trims.len(), "partition"));
     Step {
@@ -145,6 +147,7 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
     let deleted: BTreeSet<&String> = topics.iter().map(|(topic, _)| &topic.name).collect();
     state.facts.topics.retain(|topic| !deleted.contains(&topic.name));
     for (topic, usage) in topics {
+        review.deletes_records |= usage.records != Some(0);
         step.targets.push(topic.name.clone());
         step.rows.push(format!("deletes {}", usage.line(topic, state.now)));
     }
@@ -160,7 +163,7 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
     }
 
     let internal = |(topic, _): &(Topic, TopicUsage)| {
-        let owner = if topic.is_internal { "Kafka" } else { application_of(&topic.name)? };
+        let owner = system_owner(&topic.name).or_else(|| application_of(&topic.name))?;
         Some(format!(
             "\"{}\" has the name of an internal topic of {owner}, which would lose its state",
             topic.name

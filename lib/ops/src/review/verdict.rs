@@ -41,6 +41,8 @@ pub struct Review {
     pub operations: Vec<Operation>,
     /// Highest risk of the steps.
     pub risk: Risk,
+    /// True if records may be lost, at once or through a config.
+    pub deletes_records: bool,
     /// Details for the confirmation, one line each: objects, counts, affected clients.
     pub effects: Vec<String>,
     /// Indexes of the effects that only repeat a row of the command's result.

@@ -93,28 +93,28 @@ pub(super) fn expect(change: &Change, state: &mut State, review: &mut Review) {
     }
 }
 
-/// Waits until a step can be sent.
+/// Waits until a step can be sent. Returns true if that took a wait.
 pub async fn until_ready(
     client: &Client,
     change: &Change,
     observer: &mut dyn Observer,
-) -> Result<(), OpsError> {
+) -> Result<bool, OpsError> {
     let may_wait = match change {
         Change::SetConfigs(changes, _) => changes.iter().any(|change| raised_min_isr(change).is_some()),
         Change::AddPartitions(increases) => increases.iter().any(|increase| increase.follows_moves),
         _ => false,
     };
     if !may_wait {
-        return Ok(());
+        return Ok(false);
     }
-    let mut is_reported = false;
+    let mut has_waited = false;
     loop {
         let state = read::partitions(client, std::slice::from_ref(change), Some(&[MIN_ISR])).await?;
         let count = awaited(change, &state.facts).len();
         if count == 0 {
-            return Ok(());
+            return Ok(has_waited);
         }
-        if !std::mem::replace(&mut is_reported, true) {
+        if !std::mem::replace(&mut has_waited, true) {
             let partitions = counted(count, "partition");
             observer.note(format!("waiting for the new replicas of {partitions}; see `kr reassign status`"));
         }

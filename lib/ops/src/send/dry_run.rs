@@ -20,9 +20,8 @@ pub async fn validate(client: &Client, intent: &Intent) -> Result<Sent, OpsError
                 let names: Vec<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
                 sent.record(denied::topic_deletions(client, &names).await, Target::Topic);
             }
-            Change::TrimPartitions(trims) => {
-                let names =
-                    Vec::from_iter(trims.iter().map(|trim| &*trim.partition.topic).collect::<BTreeSet<_>>());
+            Change::TrimPartitions(_) => {
+                let names = Vec::from_iter(change.topics());
                 let denials = denied::topics(client, &names, AclOperation::Delete, "delete records of").await;
                 sent.record(denials, Target::Topic);
             }

@@ -4,6 +4,8 @@
 //! After a step with a failure, the later ones are not sent: an ACL is never removed unless the one that replaces it was
 //! added. Copies of records and changes of a schema registry have their own senders.
 //!
+//! After a wait or an earlier step, it stops at a topic that is no longer the reviewed one ([`crate::identity`]).
+//!
 //! A conflict with another run is settled by reading again, and the sender returns when the brokers show the changes.
 
 mod conflicts;
@@ -62,7 +64,13 @@ pub async fn send(
         if is_plan && has_moved {
             wait_for_current_metadata(client).await;
         }
-        wait::until_ready(client, change, observer).await?;
+        let has_waited = wait::until_ready(client, change, observer).await? || sent.steps > 0;
+        if let Err(error) = Box::pin(check_topics(client, reviewed, change, has_waited)).await {
+            if sent.has_effect {
+                undo.record(observer);
+            }
+            return Err(error);
+        }
         let change = &*requests::with_new_partitions(client, change, observer).await?;
 
         // The definitions of topics must be read before their deletion.
@@ -72,7 +80,7 @@ pub async fn send(
             observer.notify(Event::Intent(UndoData::Parts { parts }));
         }
 
-        Box::pin(requests::send(client, change, options, &mut sent, observer)).await?;
+        Box::pin(requests::send(client, change, reviewed.identities(), options, &mut sent, observer)).await?;
         // The undo is derived again, now without the objects that have failed.
         undo.parts = undo.with_step(change, &sent, &deleted);
         if !sent.failures.is_empty() {
@@ -98,6 +106,26 @@ pub async fn send(
         sent.undo = undo.to_data();
     }
     Ok(sent)
+}
+
+/// Fails if a topic of a step is not the reviewed one.
+async fn check_topics(
+    client: &Client,
+    reviewed: &Reviewed,
+    change: &Change,
+    has_waited: bool,
+) -> Result<(), OpsError> {
+    let names = Vec::from_iter(change.topics());
+    if has_waited {
+        reviewed.identities().check_topics(client, &names).await?;
+    }
+
+    // Deletions and trims carry their ids. A config that deletes records is compared where it is sent.
+    if matches!(change, Change::SetConfigs(..)) && reviewed.review().deletes_records {
+        let ids = reviewed.identities().topic_ids(names.into_iter());
+        client.check_topic_ids(Route::Controller, &ids).await?;
+    }
+    Ok(())
 }
 
 /// Undo of the steps that were sent so far.

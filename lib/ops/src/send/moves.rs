@@ -17,6 +17,7 @@ use tokio::time::Instant;
 use super::undo;
 use crate::change::ReplicaMoves;
 use crate::error::{Kind, OpsError};
+use crate::identity::Identities;
 use crate::observer::{Event, Observer, StepProgress};
 use crate::reassign::execution::ExecutionEnvironment;
 use crate::reassign::plan::{Move, RequestedReplicas};
@@ -34,6 +35,8 @@ pub(crate) struct PlanExecution<'a> {
     pub client: &'a Client,
     /// Moves to execute.
     pub step: &'a ReplicaMoves,
+    /// Topics that were reviewed.
+    pub identities: &'a Identities,
     /// Files and signals of the caller.
     pub environment: &'a ExecutionEnvironment,
 }
@@ -91,6 +94,11 @@ impl PlanExecution<'_> {
         while let Some(wave) = waves.next() {
             if self.step.how.pauses_on_urp {
                 self.wait_for_health(observer).await?;
+            }
+            let is_first_wave = report.items.is_empty() && report.failures.is_empty();
+            if self.step.how.pauses_on_urp || !is_first_wave {
+                let names: Vec<&str> = wave.iter().map(|change| &*change.partition.topic).collect();
+                self.identities.check_topics(self.client, &names).await?;
             }
             // Another run may have removed the throttles since the previous wave.
             if !report.items.is_empty() {

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
-use kr_client::admin::{CredentialChange, NewPartitions, QuotaEdits, QuotaEntity};
+use kr_client::admin::{CredentialChange, NewPartitions, QuotaEdits, QuotaEntity, TrimTarget};
 use kr_client::{Client, Error};
 use kr_maps::CollectMap;
 use kr_wire::ids::Offset;
@@ -15,6 +15,7 @@ use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves
 use crate::config::edit::by_target;
 use crate::credentials::new_credential;
 use crate::error::OpsError;
+use crate::identity::Identities;
 use crate::observer::Observer;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::requested::to_factors;
@@ -23,6 +24,7 @@ use crate::reassign::requested::to_factors;
 pub async fn send(
     client: &Client,
     change: &Change,
+    identities: &Identities,
     options: &SendOptions,
     sent: &mut Sent,
     observer: &mut dyn Observer,
@@ -34,18 +36,24 @@ pub async fn send(
         | Change::SetQuotas(_)
         | Change::SetFeatures(..) => send_or_validate(client, change, false, sent).await?,
         Change::TrimPartitions(trims) => {
-            let starts = trims.iter().map(|trim| (trim.partition.clone(), Some(Offset(trim.new_start))));
+            let starts = trims.iter().map(|trim| {
+                (
+                    trim.partition.clone(),
+                    TrimTarget { start: Offset(trim.new_start), topic_id: trim.topic_id },
+                )
+            });
             sent.starts = sent
                 .values(client.delete_records(&starts.collect_map()).await, Target::Partition)
                 .into_iter()
                 .collect_map();
         }
         Change::DeleteTopics(topics) => {
-            let names: Vec<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
-            sent.record(client.delete_topics(&names).await?, Target::Topic);
+            let topics: Vec<_> = topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect();
+            sent.record(client.delete_topics(&topics).await?, Target::Topic);
         }
         Change::MoveReplicas(step) => {
-            move_replicas(PlanExecution { client, step, environment: &options.moves }, sent, observer).await?
+            let execution = PlanExecution { client, step, identities, environment: &options.moves };
+            move_replicas(execution, sent, observer).await?
         }
         Change::CancelMoves(under_way) => {
             let wanted = under_way.keys().map(|name| (name.clone(), None)).collect_map();

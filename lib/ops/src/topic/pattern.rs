@@ -48,6 +48,14 @@ impl NamePattern {
         }
     }
 
+    /// Returns true if the pattern begins with an underscore, like the names of the topics of Kafka and its tools.
+    pub fn names_system_topics(&self) -> bool {
+        match self {
+            Self::Literal(text) | Self::Prefix(text) => text.starts_with('_'),
+            Self::Regex(regex) => regex.as_str().trim_start_matches(['^', '(', '?', ':']).starts_with('_'),
+        }
+    }
+
     /// Returns true if the topic is specified by its full name. This also selects internal topics.
     pub fn is_literal(&self) -> bool {
         matches!(self, Self::Literal(_))

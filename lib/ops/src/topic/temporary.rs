@@ -36,5 +36,5 @@ pub async fn wait_for(client: &Client, name: &str) -> Result<(), Error> {
 
 /// Deletes the topic.
 pub async fn delete(client: &Client, name: &str) -> Result<(), Error> {
-    client.delete_topics(&[name]).await?.into_iter().try_for_each(|(_, deleted)| deleted)
+    client.delete_topics(&[(name, None)]).await?.into_iter().try_for_each(|(_, deleted)| deleted)
 }

@@ -398,17 +398,20 @@ fn create_topics(state: &mut FakeState, request: &CreateTopicsRequest) -> Create
 
 fn delete_topics(state: &mut FakeState, request: &DeleteTopicsRequest) -> DeleteTopicsResponse {
     use delete_topics_response::DeletableTopicResult;
-    let mut names = request.topic_names.clone();
-    names.extend(request.topics.iter().filter_map(|topic| topic.name.clone()));
-    let result = |name: TopicName| {
-        let code = match state.refuse.get(name.as_str()) {
-            Some(code) => *code,
-            None if state.topics.remove(name.as_str()).is_some() => 0,
-            None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0,
+    let mut results = Vec::new();
+    let by_name = request.topic_names.iter().map(|name| (Some(name.clone()), Default::default()));
+    for (name, id) in by_name.chain(request.topics.iter().map(|topic| (topic.name.clone(), topic.topic_id))) {
+        let with_id = state.topics.iter().find(|(_, topic)| topic.id == id);
+        let name = name.or_else(|| with_id.map(|(name, _)| TopicName(text(name))));
+        let code = match name.as_ref().map(|name| name.as_str()) {
+            None => ErrorCode::UNKNOWN_TOPIC_ID.0,
+            Some(name) if state.refuse.contains_key(name) => state.refuse[name],
+            Some(name) if state.topics.remove(name).is_some() => 0,
+            Some(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0,
         };
-        DeletableTopicResult::default().with_name(Some(name)).with_error_code(code)
-    };
-    DeleteTopicsResponse::default().with_responses(names.into_iter().map(result).collect())
+        results.push(DeletableTopicResult::default().with_name(name).with_topic_id(id).with_error_code(code));
+    }
+    DeleteTopicsResponse::default().with_responses(results)
 }
 
 /// Returns all reassignments, regardless of the requested partitions.

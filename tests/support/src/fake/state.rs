@@ -156,6 +156,12 @@ impl FakeState {
         self.grow_topic(name, partitions);
     }
 
+    /// Gives a topic a new id, as if it had been deleted, created again and filled with the same records.
+    pub fn recreate_topic(&mut self, name: &str) {
+        self.next_topic_id += 1;
+        self.topics.get_mut(name).unwrap().id = Uuid::from_u128(self.next_topic_id);
+    }
+
     /// Grows a topic to this number of partitions, with leaders assigned round-robin.
     pub fn grow_topic(&mut self, name: &str, count: i32) {
         let nodes: Vec<i32> = self.brokers.keys().copied().collect();

@@ -102,10 +102,13 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut report = Report::default();
     let targets = targets(args, context, &mut report.failures).await?;
     let client = context.client().await?;
+    // Later requests may update the metadata, also from a broker of another cluster.
+    let topic_ids = client.view().topics().map(|topic| (topic.name.clone(), topic.id)).collect_map();
     report.items = preview(&client, &targets, &mut report.failures).await;
     refuse_compacted(&client, &mut report).await;
     let trim = |row: &TrimRow| Trim {
         partition: row.topic_partition(),
+        topic_id: topic_ids.get(&row.topic).copied().flatten(),
         start: row.start_before,
         end: row.end,
         new_start: row.start_after,
@@ -143,7 +146,7 @@ async fn targets(
 
     let to = args.to.as_deref().unwrap_or("end");
     let target = Target::read(to, Timestamp::now())?;
-    let topics = args.topics.find_to_change(context, args.include_internal, failures).await?;
+    let topics = args.topics.for_deletion().find_to_change(context, args.include_internal, failures).await?;
     for topic in &topics {
         check_internal(topic, args)?;
     }
@@ -191,7 +194,7 @@ fn check_internal(topic: &Topic, args: &TrimArgs) -> Result<(), CliError> {
     if args.include_internal {
         return Ok(());
     }
-    refuse_internal(topic, "deleting its records loses committed offsets or transactions")
+    refuse_internal(topic)
 }
 
 /// Converts positions to offsets, and returns the planned deletion for each partition.

@@ -1,0 +1,182 @@
+//! Decides if a reviewed change may be sent: the rules of the context, the user's answer, and the identity of its targets.
+
+use kr_client::Client;
+use kr_client::options::service::Service;
+use kr_client::safety::Guard;
+use kr_connect::Connect;
+use kr_ops::error::Kind;
+use kr_ops::identity::Servers;
+use kr_ops::review::{Review, Reviewed, Risk};
+use kr_registry::Registry;
+
+use super::confirm::{Question, confirm_for};
+use super::print_verdict;
+use crate::args::ChangeArgs;
+use crate::context::Context;
+use crate::context::cluster_identity::cluster_identity;
+use crate::error::CliError;
+
+/// Change that was permitted.
+pub(super) struct PermittedChange {
+    pub cluster_id: Option<String>,
+}
+
+/// Checks a change against the options, the context and the user's answer, and then lets the guards of the servers pass its
+/// operations. A dry run prints the verdict, checks the user's rights, and returns `None`.
+pub(super) async fn check_and_confirm(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+) -> Result<Option<PermittedChange>, CliError> {
+    let review = reviewed.review();
+    let servers = servers_of(context, review).await?;
+    if context.config.safety.read_only && !change.dry_run {
+        let name = context.config.context_name().unwrap_or_default();
+        let message = format!("did not {}: context \"{name}\" is read-only", review.action);
+        return Err(CliError::new(Kind::Refused, message)
+            .hint("use --dry-run to see what it would do, or select another context"));
+    }
+
+    // The review has missed the data of a broker whose address leads to another cluster.
+    servers.client.iter().try_for_each(Client::check_broker_addresses)?;
+    let cluster_id = cluster_id(&servers).await;
+    check_limits(context, review, cluster_id.as_deref())?;
+
+    // The terminal UI shows a dry run in place of the question.
+    let changes = &reviewed.intent().changes;
+    let is_asked = !change.dry_run && needs_answer(context, review, change)?;
+    let is_shown = context.preview.is_some() || is_asked && context.io.is_interactive();
+    let shown = context.preview.clone().unwrap_or_default();
+    if is_shown && shown.get().is_none() {
+        let identities = Box::pin(reviewed.identities().completed(&servers, changes)).await;
+        shown.get_or_init(|| identities);
+    }
+
+    if change.dry_run {
+        print_verdict(context, review);
+        guards(&servers).for_each(Guard::begin_dry_run);
+        if let Some(client) = &servers.client {
+            client.check_operations(&review.operations).await?;
+        }
+        return Ok(None);
+    }
+
+    // The user should know what the preview could not see before answering.
+    context.print_incomplete();
+    if is_asked {
+        ask(context, review, cluster_id.as_deref(), service_name(&servers).as_deref())?;
+    }
+    if let Some(shown) = shown.get() {
+        Box::pin(shown.check(&servers, changes, &review.action)).await?;
+    }
+
+    for operation in &review.operations {
+        guards(&servers).for_each(|guard| guard.consent(*operation));
+    }
+    let identity = match &servers.client {
+        Some(client) => cluster_identity(client, &context.environment),
+        None => cluster_id,
+    };
+    Ok(Some(PermittedChange { cluster_id: identity }))
+}
+
+async fn servers_of(context: &mut Context, review: &Review) -> Result<Servers, CliError> {
+    let changes = |service| review.operations.iter().any(|operation| operation.service() == service);
+    let registry = if changes(Some(Service::Registry)) { Some(context.required_registry()?) } else { None };
+    let connect = if changes(Some(Service::Connect)) { context.connect()? } else { None };
+
+    // A service is changed without its brokers. But only they can tell the cluster of a registry.
+    let has_service = registry.is_some() || connect.is_some();
+    let must_identify = registry.is_some() && context.config.safety.expect_cluster_id.is_some();
+    let needs_brokers = !has_service || changes(None) || must_identify;
+    let client = if needs_brokers { Some(context.client().await?) } else { None };
+    Ok(Servers { client, registry, connect })
+}
+
+fn guards(servers: &Servers) -> impl Iterator<Item = &Guard> {
+    let of_client = servers.client.iter().map(|client| &*client.options().guard);
+    of_client
+        .chain(servers.registry.iter().map(Registry::guard))
+        .chain(servers.connect.iter().map(Connect::guard))
+}
+
+async fn cluster_id(servers: &Servers) -> Option<String> {
+    match &servers.connect {
+        Some(connect) => connect.worker().await.ok()?.kafka_cluster_id,
+        None => servers.client.as_ref()?.view().cluster_id.clone(),
+    }
+}
+
+/// Names the service, for the question.
+fn service_name(servers: &Servers) -> Option<String> {
+    let registry =
+        servers.registry.as_ref().map(|registry| format!("schema registry {}", registry.urls().join(",")));
+    registry.or_else(|| Some(format!("Kafka Connect {}", servers.connect.as_ref()?.urls().join(","))))
+}
+
+/// Returns an error if the context expects another cluster, or allows only smaller changes.
+fn check_limits(context: &Context, review: &Review, cluster_id: Option<&str>) -> Result<(), CliError> {
+    let safety = &context.config.safety;
+    let refused = |why: String| CliError::new(Kind::Refused, format!("did not {}: {why}", review.action));
+    if let Some(mismatch) = safety.unexpected_cluster(cluster_id) {
+        let is_of_connect =
+            review.operations.iter().any(|operation| operation.service() == Some(Service::Connect));
+        let addresses = if is_of_connect { Service::Connect.url_property() } else { "bootstrap_servers" };
+        return Err(refused(mismatch)
+            .hint(format!("the configured addresses now belong to another cluster; check {addresses}")));
+    }
+    let Some(most) = safety.max_blast else { return Ok(()) };
+    let size = if review.partitions > most {
+        format!("changes {} partitions", review.partitions)
+    } else if review.targets.len() > most {
+        format!("has {} targets", review.targets.len())
+    } else {
+        return Ok(());
+    };
+    Err(refused(format!("it {size}, but the context allows only {most} per command (max_blast)"))
+        .hint("run it in smaller steps, or select a context with a higher limit"))
+}
+
+/// Returns true if the risk, the context or the command requires an answer that `--yes` has not given.
+fn needs_answer(context: &Context, review: &Review, change: &ChangeArgs) -> Result<bool, CliError> {
+    let is_protected = context.config.safety.protects(&review.operations);
+    // The name of a protected target must be typed, and `--yes` in a script does not replace that.
+    if is_protected && !context.io.is_interactive() {
+        let message = format!(
+            "did not {}: the context protects this operation, and --yes does not override that",
+            review.action
+        );
+        return Err(CliError::new(Kind::Refused, message)
+            .hint("run it at a terminal, or select a context that does not protect it"));
+    }
+
+    let is_risky = match review.risk {
+        Risk::Routine => false,
+        Risk::Careful => context.io.is_interactive(),
+        Risk::Lossy => true,
+    };
+    Ok(is_protected || (is_risky || change.always_asks) && !change.confirm.yes)
+}
+
+/// Asks for confirmation. Fails without a terminal.
+fn ask(
+    context: &mut Context,
+    review: &Review,
+    cluster_id: Option<&str>,
+    service: Option<&str>,
+) -> Result<(), CliError> {
+    let safety = &context.config.safety;
+    let must_type_name = safety.type_name || safety.protects(&review.operations);
+    let name_to_type = must_type_name.then(|| match review.targets.as_slice() {
+        [only_target] => only_target.clone(),
+        _ => context.config.context_name().unwrap_or("yes").to_owned(),
+    });
+    let question = Question {
+        action: &review.action,
+        effects: &review.effects,
+        cluster_id,
+        type_to_agree: name_to_type.as_deref(),
+        without_person: "check it with --dry-run, then repeat with --yes",
+    };
+    confirm_for(service, context, &question)
+}

@@ -1,0 +1,156 @@
+//! Tells the objects that a user has reviewed from later ones with the same names.
+//!
+//! A topic has an id. Kafka gives other objects none, so the values that the change would replace stand in for it. An object
+//! that no longer exists passes, because its request can harm nothing.
+
+mod read;
+
+use std::collections::BTreeMap;
+
+use kr_client::Client;
+use kr_client::admin::{QuotaValues, ScramCredential, TopicPartition};
+use kr_maps::CollectMap;
+use kr_text::count::counted;
+use kr_wire::ids::{Offset, TopicId};
+
+pub use self::read::Servers;
+use crate::change::Change;
+use crate::error::{Kind, OpsError};
+use crate::send::Target;
+
+/// Evidence that distinguishes an object from another one with its name.
+#[derive(Clone, Debug, PartialEq)]
+enum Identity {
+    Absent,
+    TopicId(TopicId),
+    /// Number of partitions of a topic without an id, as before Kafka 2.8.
+    Partitions(usize),
+    Offsets(BTreeMap<TopicPartition, Offset>),
+    /// Values that are set on a resource or a connector. A secret has none.
+    Configs(BTreeMap<String, Option<String>>),
+    Credentials(Vec<ScramCredential>),
+    Quotas(QuotaValues),
+    RunningBroker,
+    /// Schema id by version.
+    Versions(BTreeMap<i32, i32>),
+}
+
+/// Identities of the targets of changes. Those that could not be read are missing.
+#[derive(Clone, Debug, Default)]
+pub struct Identities(BTreeMap<Target, Identity>);
+
+impl Identities {
+    /// Adds the ids of the topics that a client has seen so far. Sends no request, and keeps earlier entries.
+    pub(crate) fn add_known_topics(&mut self, client: &Client, changes: &[Change]) {
+        let view = client.view();
+        for change in changes {
+            // These steps have the ids that belong to the figures which they show.
+            let own_ids: BTreeMap<&str, Option<TopicId>> = match change {
+                Change::DeleteTopics(topics) => {
+                    topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect_map()
+                }
+                Change::TrimPartitions(trims) => {
+                    trims.iter().map(|trim| (&*trim.partition.topic, trim.topic_id)).collect_map()
+                }
+                _ => BTreeMap::new(),
+            };
+
+            for name in change.topics() {
+                if let Some(id) = own_ids.get(name).copied().unwrap_or_else(|| view.topic(name)?.id) {
+                    self.0.entry(Target::Topic(name.to_owned())).or_insert(Identity::TopicId(id));
+                }
+            }
+        }
+    }
+
+    /// Returns these identities with those of all other targets, for a question that is about to be asked.
+    pub async fn completed(&self, servers: &Servers, changes: &[Change]) -> Self {
+        let mut all = servers.identities(changes).await;
+        all.extend(self.0.clone());
+        Self(all)
+    }
+
+    /// Reads the targets again. Fails with exit code 6 if one is another object now, or can no longer be read.
+    pub async fn check(&self, servers: &Servers, changes: &[Change], action: &str) -> Result<(), OpsError> {
+        if let Some(client) = &servers.client {
+            client.catch_up_to_change(&[]).await;
+        }
+        let now = servers.identities(changes).await;
+
+        let targets = read::targets(changes);
+        let differences = self.differences(targets.iter(), &now);
+        stop_at(differences, &format!("did not {action}"))
+    }
+
+    /// Like [`Identities::check`], for the topics of one step. Earlier steps may have changed the other objects.
+    pub(crate) async fn check_topics(&self, client: &Client, names: &[&str]) -> Result<(), OpsError> {
+        let names: Vec<&str> = self.topic_ids(names.iter().copied()).into_keys().collect();
+        if names.is_empty() {
+            return Ok(());
+        }
+
+        client.catch_up_to_change(&[]).await;
+        let now = read::topics(client, &names).await;
+        let targets: Vec<Target> = names.iter().map(|name| Target::Topic((*name).to_owned())).collect();
+        stop_at(self.differences(targets.iter(), &now), "did not send the remaining changes")
+    }
+
+    /// Returns the reviewed ids of those topics that have one.
+    pub(crate) fn topic_ids<'a>(&self, names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, TopicId> {
+        let with_id = |name: &'a str| match self.0.get(&Target::Topic(name.to_owned()))? {
+            Identity::TopicId(id) => Some((name, *id)),
+            _ => None,
+        };
+        names.filter_map(with_id).collect_map()
+    }
+
+    /// Describes each target that is not known to be the reviewed one.
+    fn differences<'a>(
+        &self,
+        targets: impl Iterator<Item = &'a Target>,
+        now: &BTreeMap<Target, Identity>,
+    ) -> Vec<String> {
+        let difference = |target: &Target| {
+            let reviewed = self.0.get(target)?;
+            let event = match (reviewed, now.get(target)) {
+                (_, None) => "cannot be read again",
+                (_, Some(found)) if found == reviewed || *found == Identity::Absent => return None,
+                (_, Some(Identity::RunningBroker)) => "has started after the review",
+                (Identity::Absent, _) if matches!(target, Target::Offset(..) | Target::Configs(_)) => {
+                    "was set after the review"
+                }
+                (Identity::Absent, _) => "was created after the review",
+                (Identity::TopicId(_), _) => "was deleted and created again after the review",
+                _ => "was changed after the review",
+            };
+            Some(format!("{} {event}", describe(target)))
+        };
+        targets.filter_map(difference).collect()
+    }
+}
+
+fn describe(target: &Target) -> String {
+    match target {
+        Target::Topic(name) => format!("topic \"{name}\""),
+        Target::Configs(resource) => format!("a config of {resource}"),
+        Target::Group(id) => format!("group \"{id}\""),
+        Target::Offset(id, partition) => format!("the offset of group \"{id}\" in {partition}"),
+        Target::User(name) => format!("user \"{name}\""),
+        Target::Quota(entity) => format!("the quota of {entity}"),
+        Target::Node(id) => format!("broker {id}"),
+        Target::Connector(name) => format!("connector \"{name}\""),
+        Target::Named(subject) => format!("subject \"{subject}\""),
+        Target::Partition(_) | Target::Replica(..) | Target::Acl(_) | Target::Transaction(..) => {
+            "a target".to_owned()
+        }
+    }
+}
+
+fn stop_at(differences: Vec<String>, consequence: &str) -> Result<(), OpsError> {
+    let Some((first, others)) = differences.split_first() else { return Ok(()) };
+    let mut message = format!("{consequence}: {first}");
+    if !others.is_empty() {
+        message.push_str(&format!(" (and {})", counted(others.len(), "more difference")));
+    }
+    Err(OpsError::new(Kind::Refused, message).hint("run the command again to review the current state"))
+}
