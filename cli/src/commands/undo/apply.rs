@@ -37,7 +37,7 @@ pub struct ShowArgs {
 pub struct ApplyArgs {
     /// Id of the change or its first characters, or `last` [default: the last change, after confirmation]
     #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
-    id: Option<String>,
+    pub(super) id: Option<String>,
     /// Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
     #[arg(long = "unsafe", alias = "anyway")]
     anyway: bool,
@@ -183,6 +183,9 @@ async fn apply_to_cluster(
         _ => false,
     });
     let reviewed = change::review(context, intent).await?;
+    if reviewed.review().deletes_records {
+        require_id_or_question(args, entry, context)?;
+    }
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         report.items = parts::restored(&parts, sent);
         // These failures keep the change open, so that a later undo can restore these topics.
@@ -197,6 +200,20 @@ async fn apply_to_cluster(
     }
     report.failures.extend(irreversible);
     print(report, context)
+}
+
+/// Refuses to undo the last change unseen. It may be another one than the user has in mind.
+fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Context) -> Result<(), CliError> {
+    let is_asked = context.io.is_interactive() && !args.change.confirm.yes;
+    if args.id.is_some() || args.change.dry_run || is_asked {
+        return Ok(());
+    }
+
+    let message =
+        format!("did not undo \"{}\": that can delete records, and no id was given", entry.begun.action);
+    let unsafe_option = if args.anyway { " --unsafe" } else { "" };
+    Err(CliError::new(Kind::Refused, message)
+        .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id)))
 }
 
 /// Returns the selected registry if it is the one with these URLs, on which the change was made.

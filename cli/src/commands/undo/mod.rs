@@ -46,7 +46,7 @@ pub enum UndoCommand {
     /// `kr undo`.
     #[command(hide = true)]
     Show(apply::ShowArgs),
-    /// Same as `kr undo`
+    /// Same as `kr undo`, but the id is required
     #[command(hide = true)]
     Apply(apply::ApplyArgs),
 }
@@ -57,6 +57,12 @@ pub async fn run(args: UndoArgs, context: &mut Context) -> Result<Exit, CliError
     if args.verb.is_some() && !args.own.is_empty() {
         return Err(CliError::usage("the id and the options cannot come before a verb")
             .hint("omit the verb, as in `kr undo ID --dry-run`"));
+    }
+
+    // Scripts pass the id in a variable, and an empty one must not select the last change.
+    if matches!(&args.verb, Some(UndoCommand::Apply(apply)) if apply.id.is_none()) {
+        return Err(CliError::usage("`kr undo apply` needs the id of a change")
+            .hint("list the changes with `kr journal`, or undo the last one with `kr undo`"));
     }
 
     match args.verb.unwrap_or(UndoCommand::Apply(args.own)) {

@@ -1,5 +1,8 @@
 //! Tests of `kr undo` with and without an id.
 
+use kr_test_support::fake::batch;
+use kr_wire::compression::Codec;
+
 use super::Fixture;
 
 /// Returns a cluster whose last change has a routine undo, which normally needs no confirmation.
@@ -50,4 +53,43 @@ fn undo_and_its_list_keep_their_own_schemas() {
         let ran = Fixture::with("").line(&format!("{line} --output-schema"));
         assert_eq!(serde_json::from_str::<serde_json::Value>(&ran.stdout).unwrap()["title"], kind);
     }
+}
+
+#[test]
+fn released_verb_and_empty_word_need_an_id() {
+    let fixture = after_deletion();
+    for args in [&["undo", "apply", "--yes"][..], &["undo", "apply"], &["undo", "", "--yes"]] {
+        assert_eq!(fixture.kr(args).code, 2, "{args:?}");
+    }
+    assert!(!fixture.has("orders"));
+}
+
+#[test]
+fn undo_that_deletes_records_needs_an_id_if_nobody_is_asked() {
+    for change in ["topic create new -p 1", "topic config set orders retention.ms=-1"] {
+        let fixture = Fixture::with("");
+        fixture.cluster.state().config_defaults.insert("retention.ms".to_owned(), "1000".to_owned());
+        assert_eq!(fixture.line(change).code, 0);
+        for topic in fixture.cluster.state().topics.values_mut() {
+            topic.partitions[0].append(&batch(&["a"], Codec::None)).unwrap();
+        }
+        let id = fixture.line("journal -o name").stdout.trim().to_owned();
+        let writes = fixture.writes();
+
+        let refused = fixture.line("undo --yes --unsafe");
+        assert!(refused.code == 6 && refused.stderr.contains(&id), "{change}\n{}", refused.page());
+        assert_eq!(fixture.writes(), writes);
+
+        assert_eq!(fixture.line("undo --yes --unsafe --dry-run").code, 0);
+        assert_eq!(fixture.line(&format!("undo {id} --yes --unsafe")).code, 0);
+    }
+}
+
+#[test]
+fn undo_of_an_empty_topic_needs_no_id() {
+    let fixture = Fixture::with("");
+    assert_eq!(fixture.line("topic create new -p 1").code, 0);
+
+    assert_eq!(fixture.line("undo --yes").code, 0);
+    assert!(!fixture.has("new"));
 }

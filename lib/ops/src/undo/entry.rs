@@ -14,6 +14,11 @@ const NAMES_MAX: usize = 10;
 
 /// Finds a change by its id, the beginning of its id, or `last`.
 pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEntry, OpsError> {
+    if id.is_empty() {
+        return Err(
+            OpsError::usage("the id of the change is empty").hint("list the changes with `kr journal`")
+        );
+    }
     if id == "last" {
         // Repeating the command undoes earlier changes. An undo itself can only be undone by its id. An irreversible
         // change is not skipped, because otherwise an older change would be undone unexpectedly.
