@@ -22,9 +22,6 @@ const PROGRAMS: [(&str, &[&str]); 7] = [
     ("sshpass", &["-p"]),
 ];
 
-/// Programs that print their operands, and so pass on a secret.
-const PRINTERS: [&str; 2] = ["echo", "printf"];
-
 /// Endings of the options and variables that only describe a secret, as in `--secret-id` and `SSH_ASKPASS`.
 const DESCRIPTIVE_ENDINGS: [&str; 8] =
     ["id", "name", "stdin", "env", "fd", "url", "askpass", "authentication"];
@@ -78,7 +75,6 @@ fn command_secrets(command: &str) -> Vec<Range<usize>> {
 struct WordReader {
     /// Options of the current program that take a secret.
     options: &'static [&'static str],
-    is_printing: bool,
     is_secret_next: bool,
 }
 
@@ -90,10 +86,8 @@ impl WordReader {
             return None;
         }
 
-        let is_printed =
-            self.is_printing && !word.trim_start_matches(['"', '\'']).starts_with(['-', '>', '%']);
         let is_value = std::mem::take(&mut self.is_secret_next) && !word.starts_with("--");
-        if is_printed || is_value {
+        if is_value {
             return Some(0);
         }
 
@@ -118,7 +112,6 @@ impl WordReader {
         }
 
         let program = word.rsplit(['/', '=', ':']).next().unwrap_or(word);
-        self.is_printing |= PRINTERS.contains(&program);
         if let Some((_, options)) = PROGRAMS.iter().find(|(known, _)| *known == program) {
             self.options = options;
         }

@@ -168,7 +168,7 @@ fn broker_config_is_secret_unless_known_to_be_harmless() {
 }
 
 /// Commands in which `PW` stands for a password.
-const COMMANDS: [&str; 14] = [
+const COMMANDS: [&str; 12] = [
     "sshpass -p PW ssh -p 2222 -W %h:%p ann@bastion",
     "/usr/bin/sshpass -P code -pPW ssh -W %h:%p bastion",
     "env SSHPASS=PW sshpass -e ssh -W %h:%p bastion",
@@ -180,8 +180,6 @@ const COMMANDS: [&str; 14] = [
     "az login -u app -p PW && az account get-access-token",
     "get-token --client-secret PW --scope kafka",
     "get-token --password=PW --scope kafka",
-    "echo PW | base64 -d",
-    "printf %s PW",
     "tunnel --id $(get-id --token PW) %h %p",
 ];
 
