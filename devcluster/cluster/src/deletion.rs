@@ -53,6 +53,18 @@ impl DeletionProof {
         Ok(Self { cluster_dir: cluster_dir.clone(), subject: Subject::Cluster(cluster_id(cluster_dir)) })
     }
 
+    /// Like [`DeletionProof::from_naming`], for a command that only acts on a running cluster. The user cannot mean a stopped one.
+    ///
+    /// # Errors
+    /// Fails if the user may mean another cluster that is running.
+    pub fn from_naming_of_running(cluster_dir: &ClusterDir, naming: &Naming) -> Result<Self, UpError> {
+        let mut naming = naming.clone();
+        if let Naming::Implied(candidates) = &mut naming {
+            candidates.retain(|name| ClusterDir::of(cluster_dir.root(), name).is_running());
+        }
+        Self::from_naming(cluster_dir, &naming)
+    }
+
     /// Returns the proof for a cluster that was created to be deleted when it ends. No other cluster becomes ephemeral.
     pub(crate) fn from_ephemeral(cluster_dir: &ClusterDir, state: &State) -> Option<Self> {
         let subject = Subject::Cluster(Some(state.cluster_id.clone()));

@@ -73,6 +73,14 @@ impl WhichArgs {
         let cluster_dir = cluster_directory(context, &self.name(context)?)?;
         DeletionProof::from_naming(&cluster_dir, &self.naming(context)?).map_err(up_error)
     }
+
+    /// Returns a usage error if the user may mean another running cluster. It is for faults and resets that lose records.
+    pub(super) fn require_one_running(&self, context: &Context) -> Result<(), CliError> {
+        let cluster_dir = cluster_directory(context, &self.name(context)?)?;
+        DeletionProof::from_naming_of_running(&cluster_dir, &self.naming(context)?)
+            .map(drop)
+            .map_err(up_error)
+    }
 }
 
 /// Returns the cluster that `--name`, a global option or the environment names.

@@ -117,10 +117,12 @@ fn proof_if_deleted(
     naming: &Naming,
 ) -> Result<Option<DeletionProof>, CliError> {
     let is_ephemeral = matches!(cluster_dir.state(), Ok(Some(state)) if state.ephemeral);
-    if !delete && !is_ephemeral {
-        return Ok(None);
-    }
-    DeletionProof::from_naming(cluster_dir, naming).map(Some).map_err(up_error)
+    let proof = match (delete, is_ephemeral) {
+        (true, _) => DeletionProof::from_naming(cluster_dir, naming),
+        (false, true) => DeletionProof::from_naming_of_running(cluster_dir, naming),
+        (false, false) => return Ok(None),
+    };
+    proof.map(Some).map_err(up_error)
 }
 
 /// Stops a cluster, and deletes it if there is a proof.

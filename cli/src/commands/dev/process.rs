@@ -151,7 +151,7 @@ published!(
 pub async fn inject(action: Action, args: FaultArgs, context: &mut Context) -> Result<Exit, CliError> {
     // A power failure deletes the records that are not flushed.
     if action == Action::PowerOff {
-        args.nodes.name.deletion_proof(context)?;
+        args.nodes.name.require_one_running(context)?;
     }
     run(action, args.nodes, args.duration.duration, context).await
 }

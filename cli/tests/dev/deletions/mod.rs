@@ -10,12 +10,14 @@ use super::{User, signal, text, within, words};
 
 const HANG_TIMEOUT: Duration = Duration::from_secs(120);
 
+fn status_field(user: &User, name: &str, field: &str) -> String {
+    let format = format!("jsonpath=$.items[0].{field}");
+    text(&user.kr(&["dev", "status", "--name", name, "-o", &format]).stdout).trim().to_owned()
+}
+
 /// Kills the process of a cluster, if it runs.
 fn kill_cluster(user: &User, name: &str) {
-    let field = |field: &str| {
-        let format = format!("jsonpath=$.items[0].{field}");
-        text(&user.kr(&["dev", "status", "--name", name, "-o", &format]).stdout).trim().to_owned()
-    };
+    let field = |field: &str| status_field(user, name, field);
     if field("state") != "down" {
         signal("-KILL", field("pid").parse().expect("a running cluster has a process"));
         assert!(within(HANG_TIMEOUT, || field("state") == "down"));
@@ -55,7 +57,7 @@ fn replacement_needs_a_name_if_another_cluster_may_be_meant() {
         assert!(code == 2 && message.contains("--name dev or --name shop"), "{line}: {message}");
     };
 
-    for line in [&import, "dev up -d --fresh --port 0", "dev snapshot save seeded --yes", "dev power-off 1"] {
+    for line in [&import, "dev up -d --fresh --port 0", "dev snapshot save seeded --yes"] {
         assert_refused(line);
     }
     // The export still comes from the other cluster.
@@ -118,4 +120,21 @@ fn ephemeral_start_does_not_take_over_a_kept_cluster() {
     assert!(message.contains("delete this ephemeral cluster with `kr dev down"), "{message}");
     kill_cluster(&user, "short");
     assert!(messages(&user, "dev up -d").contains("deleted the ephemeral cluster \"short\""));
+}
+
+#[test]
+fn ephemeral_cluster_stops_without_a_name_unless_the_default_one_runs_too() {
+    let user = User::new();
+    user.done(&words("dev up -d -n 1 --port 0"));
+    user.done(&words("dev up -d -n 1 --port 0 --ephemeral --name short"));
+    user.done(&words("context use short"));
+    for line in ["dev down", "dev power-off 1"] {
+        assert_eq!(user.fails(&words(line)).0, 2, "{line}");
+    }
+
+    user.done(&words("dev down --name dev"));
+
+    user.done(&words("dev power-off 1"));
+    user.done(&words("dev down"));
+    assert_eq!(user.done(&words("dev list -o name")), "dev\n");
 }

@@ -17,7 +17,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use super::lines::{CLUSTER_FILE, CLUSTERS, EXPORT, Line, Lines, SNAPSHOTS};
-use super::{HANG_TIMEOUT, kill_cluster};
+use super::{HANG_TIMEOUT, kill_cluster, status_field};
 use crate::{User, seeds, within, words};
 
 const STEPS_PER_SEED: usize = 60;
@@ -194,7 +194,11 @@ impl History {
         };
         let candidates =
             CLUSTERS.into_iter().filter(|name| (*name == "dev" || is_current(name)) && self.exists(name));
-        let candidates: Vec<_> = candidates.collect();
+        let mut candidates: Vec<_> = candidates.collect();
+        // These commands make no sense for a stopped cluster.
+        if ["down", "power-off", "fixture reset"].contains(&line.verb.as_str()) && !line.has("delete") {
+            candidates.retain(|name| status_field(&self.user, name, "state") != "down");
+        }
         if candidates.len() == 1 { candidates } else { Vec::new() }
     }
 
