@@ -36,6 +36,7 @@ pub mod report;
 pub mod resend;
 pub mod review;
 pub mod send;
+mod target;
 pub mod topic;
 pub mod topic_creation;
 pub mod undo;

@@ -14,7 +14,7 @@ fn files_with(text: &str) -> Vec<String> {
 
 #[test]
 fn only_reviewed_changes_and_record_commands_get_the_consent_of_the_client() {
-    assert_eq!(files_with(".consent("), ["cli/src/change/mod.rs", "cli/src/context/mod.rs"]);
+    assert_eq!(files_with(".consent("), ["cli/src/change/permission.rs", "cli/src/context/mod.rs"]);
     let record_commands = ["/commands/produce/", "/commands/consume/", "/kafka_scripts/consumer.rs"];
     let of_records = |path: &String| record_commands.iter().any(|command| path.contains(command));
     let callers = files_with(".client_for(");
@@ -23,7 +23,7 @@ fn only_reviewed_changes_and_record_commands_get_the_consent_of_the_client() {
 
 #[test]
 fn commands_choose_no_risk() {
-    assert_eq!(files_with("Risk::"), ["cli/src/change/mod.rs"]);
+    assert_eq!(files_with("Risk::"), ["cli/src/change/mod.rs", "cli/src/change/permission.rs"]);
 }
 
 #[test]

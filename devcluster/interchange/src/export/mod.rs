@@ -14,23 +14,10 @@ use std::path::Path;
 
 use kr_devcluster::{ClusterDir, State, check_log_dirs};
 
-pub use self::source::Exported;
 use self::source::Source;
+pub use self::source::{ExportFormat, Exported};
 use crate::copy::{Transfer, create_dir};
 use crate::error::InterchangeError;
-
-/// Form in which a cluster is exported.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ExportFormat {
-    /// A `server.properties` and formatted log directories for each node.
-    Properties,
-    /// Like `Properties`, with a copy of all data in the log directories.
-    PropertiesWithData,
-    /// A Compose file.
-    Compose,
-    /// Resources for the Strimzi operator.
-    Strimzi,
-}
 
 /// Exports a cluster to `target`, an absolute path of a directory that is empty or does not exist.
 ///

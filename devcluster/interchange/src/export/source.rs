@@ -13,13 +13,25 @@ use kr_metadata::{Image, ResourceType};
 use kr_node::{ListenerConfig, Listeners};
 use kr_text::shell;
 
-use super::ExportFormat;
 use crate::copy::write_file;
 use crate::error::{InterchangeError, named};
 use crate::metadata_log::MetadataLog;
 
 pub(super) const AUTHORIZER: &str = "authorizer.class.name";
 const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+/// Form in which a cluster is exported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExportFormat {
+    /// A `server.properties` and formatted log directories for each node.
+    Properties,
+    /// Like `Properties`, with a copy of all data in the log directories.
+    PropertiesWithData,
+    /// A Compose file.
+    Compose,
+    /// Resources for the Strimzi operator.
+    Strimzi,
+}
 
 /// Broker properties by name.
 pub(super) type Settings = BTreeMap<String, String>;

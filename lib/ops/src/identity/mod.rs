@@ -16,7 +16,7 @@ use kr_wire::ids::{Offset, TopicId};
 pub use self::read::Servers;
 use crate::change::Change;
 use crate::error::{Kind, OpsError};
-use crate::send::Target;
+use crate::target::Target;
 
 /// Evidence that distinguishes an object from another one with its name.
 #[derive(Clone, Debug, PartialEq)]

@@ -12,7 +12,7 @@ use kr_registry::{Deleted, Registry, Version};
 
 use super::Identity;
 use crate::change::Change;
-use crate::send::Target;
+use crate::target::Target;
 use crate::topic::lookup::is_unknown;
 
 type Found = BTreeMap<Target, Identity>;

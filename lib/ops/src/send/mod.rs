@@ -23,13 +23,14 @@ use kr_client::{Client, Route};
 
 pub use self::dry_run::validate;
 use self::effect::PendingChanges;
-pub use self::sent::{Sent, Target};
+pub use self::sent::Sent;
 use crate::change::{Change, Source};
 use crate::error::OpsError;
 use crate::observer::{Event, Observer};
 use crate::passwords::Passwords;
 use crate::reassign::execution::ExecutionEnvironment;
 use crate::review::{Reviewed, wait};
+pub use crate::target::Target;
 
 /// Everything that steps need from the process that sends them.
 pub struct SendOptions {

@@ -11,7 +11,7 @@ use kr_wire::ids::Offset;
 
 use super::moves::PlanExecution;
 use super::{SendOptions, Sent, Target, offsets, planned_leaders};
-use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves, Token};
+use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves, Token, Trim};
 use crate::config::edit::by_target;
 use crate::credentials::new_credential;
 use crate::error::OpsError;
@@ -35,18 +35,7 @@ pub async fn send(
         | Change::SetConfigs(..)
         | Change::SetQuotas(_)
         | Change::SetFeatures(..) => send_or_validate(client, change, false, sent).await?,
-        Change::TrimPartitions(trims) => {
-            let starts = trims.iter().map(|trim| {
-                (
-                    trim.partition.clone(),
-                    TrimTarget { start: Offset(trim.new_start), topic_id: trim.topic_id },
-                )
-            });
-            sent.starts = sent
-                .values(client.delete_records(&starts.collect_map()).await, Target::Partition)
-                .into_iter()
-                .collect_map();
-        }
+        Change::TrimPartitions(trims) => trim(client, trims, sent).await,
         Change::DeleteTopics(topics) => {
             let topics: Vec<_> = topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect();
             sent.record(client.delete_topics(&topics).await?, Target::Topic);
@@ -204,6 +193,13 @@ pub async fn with_new_partitions<'a>(
         }
         _ => Ok(Cow::Borrowed(change)),
     }
+}
+
+async fn trim(client: &Client, trims: &[Trim], sent: &mut Sent) {
+    let target = |trim: &Trim| TrimTarget { start: Offset(trim.new_start), topic_id: trim.topic_id };
+    let targets = trims.iter().map(|trim| (trim.partition.clone(), target(trim))).collect_map();
+    let starts = sent.values(client.delete_records(&targets).await, Target::Partition);
+    sent.starts.extend(starts);
 }
 
 async fn move_replicas(

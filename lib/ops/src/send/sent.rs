@@ -2,43 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{Acl, ConfigTarget, CreatedTopic, DelegationToken, QuotaEntity, TopicPartition};
+use kr_client::admin::{CreatedTopic, DelegationToken, TopicPartition};
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
-use kr_wire::ids::{NodeId, Offset};
+use kr_wire::ids::Offset;
 
 use crate::report::Failure;
-
-/// Object of a change.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Target {
-    /// Topic.
-    Topic(String),
-    /// Partition.
-    Partition(TopicPartition),
-    /// Broker or controller.
-    Node(NodeId),
-    /// Replica on a broker.
-    Replica(TopicPartition, NodeId),
-    /// Configs of a resource.
-    Configs(ConfigTarget),
-    /// Connector of Kafka Connect.
-    Connector(String),
-    /// ACL.
-    Acl(Acl),
-    /// Credentials of a user.
-    User(String),
-    /// Quotas of an entity.
-    Quota(QuotaEntity),
-    /// Group.
-    Group(String),
-    /// Committed offset of a group.
-    Offset(String, TopicPartition),
-    /// Open transaction of a producer id.
-    Transaction(TopicPartition, i64),
-    /// Member, token, transactional id or subject.
-    Named(String),
-}
+use crate::target::Target;
 
 /// Result of sending changes.
 #[derive(Debug, Default)]
