@@ -102,7 +102,7 @@ module completions {
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
     --container               # Take the place of the broker in a Kafka image: use all KAFKA_* variables and CLUSTER_ID, listen on every address, and keep no settings of earlier starts
-    --ephemeral               # Delete the cluster when it stops
+    --ephemeral               # Start a new cluster, and delete it when it stops
     --fresh                   # Delete the data of an earlier cluster with this name first
     --detach(-d)              # Run the cluster in the background
     --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
@@ -1705,13 +1705,12 @@ module completions {
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --detach(-d)              # Run the cluster in the background
     --wait: string            # Maximum time to wait until the cluster is ready, after the copy [default: 60s]
+    --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr dev import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -1719,7 +1718,8 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --context(-c): string     # Context to use, see `kr context list`
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -11180,7 +11180,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Same as `kr undo`
+  # Same as `kr undo`, but the id is required
   export extern "kr undo apply" [
     --unsafe                  # Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
