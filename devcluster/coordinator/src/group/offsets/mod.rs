@@ -62,9 +62,11 @@ pub(crate) struct Offsets {
     staged_open: BTreeMap<AppendId, (ProducerId, OpenCommits)>,
     /// Replicated offsets of open transactions.
     open: BTreeMap<ProducerId, OpenCommits>,
+    /// Transactions with an offset for each partition, in the order of their latest records.
+    open_order: BTreeMap<OffsetKey, Vec<ProducerId>>,
 }
 
-/// Offsets committed in a transaction. `None` if a later commit outside the transaction replaced the offset.
+/// Offsets committed in a transaction. `None` if a later offset has taken effect.
 type OpenCommits = BTreeMap<OffsetKey, Option<OffsetCommitValue>>;
 
 impl Offsets {
@@ -157,7 +159,7 @@ impl Offsets {
         if let Some((producer, commits)) = self.staged_open.remove(&append)
             && replicated
         {
-            self.open.entry(producer).or_default().extend(commits);
+            commits.into_iter().for_each(|(key, value)| self.add_open(producer, key, value));
         }
         for key in self.staged.remove(&append).unwrap_or_default() {
             let slot = self.slot(&key);
@@ -182,19 +184,35 @@ impl Offsets {
         producer: Option<ProducerId>,
     ) {
         if let Some(producer) = producer {
-            self.open.entry(producer).or_default().insert(key, value);
-            return;
+            return self.add_open(producer, key, value);
         }
         self.slot(&key).committed = value;
         self.supersede(&key);
         self.prune(&key);
     }
 
-    /// Ends a transaction: applies its offsets if it was committed, otherwise discards them.
+    fn add_open(&mut self, producer: ProducerId, key: OffsetKey, value: Option<OffsetCommitValue>) {
+        let order = self.open_order.entry(key.clone()).or_default();
+        order.retain(|other| *other != producer);
+        order.push(producer);
+        self.open.entry(producer).or_default().insert(key, value);
+    }
+
+    /// Ends a transaction: applies its offsets if it was committed, otherwise discards them. As in Kafka, the order of the
+    /// records decides between two transactions, and not that of their ends.
     pub(crate) fn end_transaction(&mut self, producer: ProducerId, committed: bool) {
         for (key, value) in self.open.remove(&producer).unwrap_or_default() {
+            let mut order = self.open_order.remove(&key).unwrap_or_default();
             if committed && value.is_some() {
                 self.slot(&key).committed = value;
+                for earlier in order.iter().take_while(|other| **other != producer) {
+                    self.open.entry(*earlier).or_default().insert(key.clone(), None);
+                }
+            }
+
+            order.retain(|other| *other != producer);
+            if !order.is_empty() {
+                self.open_order.insert(key, order);
             }
         }
     }
@@ -203,6 +221,7 @@ impl Offsets {
     /// compaction keeps only the latest record, but the partition stays unstable. A deletion removes them completely.
     fn supersede(&mut self, later: &OffsetKey) {
         if self.slot(later).committed.is_none() {
+            self.open_order.remove(later);
             return self.open.values_mut().for_each(|commits| drop(commits.remove(later)));
         }
         self.open.values_mut().filter_map(|commits| commits.get_mut(later)).for_each(|value| *value = None);
@@ -300,6 +319,21 @@ mod tests {
         offsets.end_transaction(ProducerId(1), true);
         assert_eq!(offset(&offsets), Some(3));
         assert!(!offsets.unstable("g").contains(&key(0)));
+    }
+
+    #[test]
+    fn later_record_of_two_transactions_wins_in_either_order_of_their_ends() {
+        for ends in [[1, 2], [2, 1]] {
+            let mut offsets = Offsets::default();
+            offsets.replay(key(0), Some(at(3)), Some(ProducerId(1)));
+            offsets.stage_open(AppendId(0), ProducerId(2), vec![(key(0), Some(at(4)))]);
+            offsets.settle(AppendId(0), true);
+
+            ends.into_iter().for_each(|id| offsets.end_transaction(ProducerId(id), true));
+
+            assert_eq!(offset(&offsets), Some(4), "{ends:?}");
+            assert!(offsets.unstable("g").is_empty() && offsets.open_order.is_empty());
+        }
     }
 
     #[test]
