@@ -8,6 +8,8 @@ use kr_wire::ids::NodeId;
 pub enum Target {
     /// Topic.
     Topic(String),
+    /// Records of a topic.
+    Records(String),
     /// Partition.
     Partition(TopicPartition),
     /// Broker or controller.

@@ -186,7 +186,7 @@ fn leave_out_system_topics(topics: &mut Vec<Topic>, patterns: &[NamePattern], co
     let names = comma_separated(spared.map(|topic| topic.name));
     if !names.is_empty() {
         context.note(&format!(
-            "left out the topics of Kafka and its tools, which need --include-internal: {names}"
+            "left out the topics of Kafka and its tools ({names}); to include them, add --include-internal"
         ));
     }
 }

@@ -1,10 +1,12 @@
 //! Tests of runs that want a state which another run has made first.
 
+use std::sync::Arc;
+
 use kr_test_support::fake::{FakeState, batch};
 use kr_wire::api::ApiKey;
 use kr_wire::compression::Codec;
 
-use super::{Fixture, Ran};
+use super::{Fixture, Ran, Setting};
 
 /// Starts a cluster in which another run acts just before the request of this API with this number, counted from 1.
 fn racing(api: ApiKey, number: usize, other_run: fn(&mut FakeState)) -> Fixture {
@@ -158,4 +160,21 @@ fn later_wave_leaves_a_replaced_topic_alone() {
 
     assert!(ran.code == 6 && ran.stderr.contains("created again"), "{}", ran.page());
     assert_eq!(fixture.cluster.state().partition("orders", 1).replicas, [1, 2, 3]);
+}
+
+#[test]
+fn topic_that_was_shown_as_empty_keeps_records_that_arrive_during_the_question() {
+    for line in ["topic delete new", "undo"] {
+        let fixture = Arc::new(Fixture::with(""));
+        assert_eq!(fixture.line("topic create new -p 1").code, 0);
+        let shared = Arc::clone(&fixture);
+        let setting = Setting::confirming_after(move || {
+            shared.cluster.state().partition("new", 0).append(&batch(&["a"], Codec::None)).unwrap();
+        });
+
+        let ran = fixture.run(setting, &Vec::from_iter(line.split(' ')));
+
+        assert!(ran.code == 6 && ran.stderr.contains("no longer empty"), "{}", ran.page());
+        assert!(fixture.has("new"));
+    }
 }

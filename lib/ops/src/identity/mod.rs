@@ -25,6 +25,8 @@ enum Identity {
     TopicId(TopicId),
     /// Number of partitions of a topic without an id, as before Kafka 2.8.
     Partitions(usize),
+    /// Any number of records. Only the first one matters, because a topic that is in use gets more all the time.
+    SomeRecords,
     Offsets(BTreeMap<TopicPartition, Offset>),
     /// Values that are set on a resource or a connector. A secret has none.
     Configs(BTreeMap<String, Option<String>>),
@@ -40,10 +42,17 @@ enum Identity {
 pub struct Identities(BTreeMap<Target, Identity>);
 
 impl Identities {
-    /// Adds the ids of the topics that a client has seen so far. Sends no request, and keeps earlier entries.
+    /// Adds the ids of the topics that a client has seen so far, and the topics to delete that are empty. Sends no request,
+    /// and keeps earlier ids.
     pub(crate) fn add_known_topics(&mut self, client: &Client, changes: &[Change]) {
         let view = client.view();
         for change in changes {
+            if let Change::DeleteTopics(topics) = change {
+                let empty = topics.iter().filter(|(_, usage)| usage.records == Some(0));
+                self.0
+                    .extend(empty.map(|(topic, _)| (Target::Records(topic.name.clone()), Identity::Absent)));
+            }
+
             // These steps have the ids that belong to the figures which they show.
             let own_ids: BTreeMap<&str, Option<TopicId>> = match change {
                 Change::DeleteTopics(topics) => {
@@ -113,8 +122,10 @@ impl Identities {
         let difference = |target: &Target| {
             let reviewed = self.0.get(target)?;
             let event = match (reviewed, now.get(target)) {
+                (Identity::SomeRecords, _) => return None,
                 (_, None) => "cannot be read again",
                 (_, Some(found)) if found == reviewed || *found == Identity::Absent => return None,
+                (_, Some(Identity::SomeRecords)) => "is no longer empty",
                 (_, Some(Identity::RunningBroker)) => "has started after the review",
                 (Identity::Absent, _) if matches!(target, Target::Offset(..) | Target::Configs(_)) => {
                     "was set after the review"
@@ -131,7 +142,7 @@ impl Identities {
 
 fn describe(target: &Target) -> String {
     match target {
-        Target::Topic(name) => format!("topic \"{name}\""),
+        Target::Topic(name) | Target::Records(name) => format!("topic \"{name}\""),
         Target::Configs(resource) => format!("a config of {resource}"),
         Target::Group(id) => format!("group \"{id}\""),
         Target::Offset(id, partition) => format!("the offset of group \"{id}\" in {partition}"),

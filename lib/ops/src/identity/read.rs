@@ -14,6 +14,7 @@ use super::Identity;
 use crate::change::Change;
 use crate::target::Target;
 use crate::topic::lookup::is_unknown;
+use crate::topic::measure::{Ends, all_partitions};
 
 type Found = BTreeMap<Target, Identity>;
 
@@ -53,6 +54,10 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
     for change in changes {
         targets.extend(change.topics().into_iter().map(|name| Target::Topic(name.to_owned())));
         match change {
+            Change::DeleteTopics(topics) => {
+                // The dialog of the screen may have shown a topic as empty that has records in this review.
+                targets.extend(topics.iter().map(|(topic, _)| Target::Records(topic.name.clone())))
+            }
             Change::SetConfigs(edits, _) => {
                 let changing = edits.iter().filter(|edit| !edit.is_idle());
                 targets.extend(changing.map(|edit| Target::Configs(edit.target.clone())));
@@ -99,6 +104,7 @@ async fn of_brokers(client: &Client, changes: &[Change], targets: &BTreeSet<Targ
     );
 
     let mut found: Found = [topics, configs, offsets, users, quotas].into_iter().flatten().collect_map();
+    found.extend(records(client, targets, &found).await);
     for target in targets {
         // The request for the topics has also updated the list of the running brokers.
         if let Target::Node(id) = target {
@@ -120,6 +126,29 @@ pub(super) async fn topics(client: &Client, names: &[&str]) -> Found {
         Some((Target::Topic(name), identity))
     });
     identities.collect_map()
+}
+
+/// Finds out which topics are empty. `topics` has their identities, for which the client has just read their metadata.
+async fn records(client: &Client, targets: &BTreeSet<Target>, topics: &Found) -> Found {
+    let mut found = Found::new();
+    let mut existing = Vec::new();
+    for target in targets {
+        let Target::Records(name) = target else { continue };
+        if topics.get(&Target::Topic(name.clone())) == Some(&Identity::Absent) {
+            found.insert(target.clone(), Identity::Absent);
+        }
+        existing.extend(client.view().topic(name).cloned());
+    }
+
+    let ends = Ends::of(client, &all_partitions(&existing)).await;
+    for topic in existing {
+        let Some(count) = ends.records(&topic) else { continue };
+        found.insert(
+            Target::Records(topic.name),
+            if count == 0 { Identity::Absent } else { Identity::SomeRecords },
+        );
+    }
+    found
 }
 
 /// Reads the values that the changes replace. Other configs of their resources may change freely.

@@ -27,15 +27,19 @@ const COORDINATORS_MOVE: &str = "the topic is internal: after a restart, brokers
 pub fn create(topics: &[NewTopic], state: &mut State) -> Step {
     topics.iter().for_each(|topic| predict::create_topic(&mut state.facts, topic, &state.defaults));
     let effect = |topic: &NewTopic| {
-        let number = |number: Option<String>| number.unwrap_or_else(|| "the default number of".to_owned());
-        let (partitions, replicas) = match topic.assignments.first() {
-            Some(first) => (Some(topic.assignments.len().to_string()), Some(first.len().to_string())),
-            None => (
-                topic.partitions.map(|count| count.to_string()),
-                topic.replication_factor.map(|count| count.to_string()),
-            ),
+        let amount = |count: Option<i64>, noun| {
+            count.map_or_else(|| format!("the default number of {noun}s"), |count| counted(count, noun))
         };
-        format!("creates {}: {} partitions, {} replicas", topic.name, number(partitions), number(replicas))
+        let (partitions, replicas) = match topic.assignments.first() {
+            Some(first) => (Some(topic.assignments.len() as i64), Some(first.len() as i64)),
+            None => (topic.partitions.map(i64::from), topic.replication_factor.map(i64::from)),
+        };
+        format!(
+            "creates {}: {}, {}",
+            topic.name,
+            amount(partitions, "partition"),
+            amount(replicas, "replica")
+        )
     };
     let configs = |topic: &NewTopic| {
         let pairs: Vec<String> = topic.configs.iter().map(|(key, value)| format!("{key}={value}")).collect();
@@ -121,6 +125,8 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     let unknown = "not all groups could be examined: some may lose records that they have not read";
     review.warn(state.hides_readers.then(|| unknown.to_owned()));
     review.warn(state.readers.iter().filter_map(unread_warning));
+    let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
+    review.warn(topics.into_iter().filter_map(lost_state));
 
     let effect = |Trim { partition, start, end, new_start, .. }: &Trim| {
         format!(
@@ -162,19 +168,18 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
         review.warn([Warning::advice(format!("unknown connectors may use the deleted topics: {reason}"))]);
     }
 
-    let internal = |(topic, _): &(Topic, TopicUsage)| {
-        let owner = system_owner(&topic.name).or_else(|| application_of(&topic.name))?;
-        Some(format!(
-            "\"{}\" has the name of an internal topic of {owner}, which would lose its state",
-            topic.name
-        ))
-    };
-    review.warn(topics.iter().filter_map(internal));
+    review.warn(topics.iter().filter_map(|(topic, _)| lost_state(&topic.name)));
 
     if state.facts.profile.follows(Rule::DeletesInBackground) {
         review.warn(topics.iter().filter_map(|(topic, _)| delayed_deletion(topic, state)));
     }
     step
+}
+
+/// Returns a warning if an application seems to keep its state in a topic.
+fn lost_state(topic: &str) -> Option<String> {
+    let owner = system_owner(topic).or_else(|| application_of(topic))?;
+    Some(format!("\"{topic}\" has the name of an internal topic of {owner}, which would lose its state"))
 }
 
 fn delayed_deletion(topic: &Topic, state: &State) -> Option<Warning> {
