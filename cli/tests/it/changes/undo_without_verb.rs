@@ -86,8 +86,12 @@ fn undo_that_deletes_records_needs_an_id_if_nobody_is_asked() {
 }
 
 #[test]
-fn undo_of_an_empty_topic_needs_no_id() {
+fn undo_that_finds_no_record_to_delete_needs_no_id() {
     let fixture = Fixture::with("");
+    fixture.cluster.state().config_defaults.insert("retention.ms".to_owned(), "1000".to_owned());
+    assert_eq!(fixture.line("topic config set orders retention.ms=-1").code, 0);
+    assert_eq!(fixture.line("undo --yes").code, 0);
+
     assert_eq!(fixture.line("topic create new -p 1").code, 0);
 
     assert_eq!(fixture.line("undo --yes").code, 0);

@@ -110,7 +110,9 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
     for change in changes {
         for (risk, text) in consequences(change, state) {
             review.raise(risk);
-            review.deletes_records |= risk == Risk::Lossy && change.topic_key().is_some();
+            let expires_nothing =
+                change.key == "retention.ms" && count_expiring_records(&[&change.target], state) == Some(0);
+            review.deletes_records |= risk == Risk::Lossy && change.topic_key().is_some() && !expires_nothing;
             let consequence = Consequence { keeps_data: risk != Risk::Lossy, config: &change.key, text };
             targets_by_consequence.entry(consequence).or_default().push(&change.target);
         }

@@ -41,7 +41,7 @@ pub struct Review {
     pub operations: Vec<Operation>,
     /// Highest risk of the steps.
     pub risk: Risk,
-    /// True if records may be lost, at once or through a config.
+    /// True if records that exist now may be lost, at once or through a config.
     pub deletes_records: bool,
     /// Details for the confirmation, one line each: objects, counts, affected clients.
     pub effects: Vec<String>,

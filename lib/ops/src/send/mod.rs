@@ -29,7 +29,7 @@ use crate::error::OpsError;
 use crate::observer::{Event, Observer};
 use crate::passwords::Passwords;
 use crate::reassign::execution::ExecutionEnvironment;
-use crate::review::{Reviewed, wait};
+use crate::review::{Reviewed, Risk, wait};
 pub use crate::target::Target;
 
 /// Everything that steps need from the process that sends them.
@@ -122,7 +122,7 @@ async fn check_topics(
     }
 
     // Deletions and trims carry their ids. A config that deletes records is compared where it is sent.
-    if matches!(change, Change::SetConfigs(..)) && reviewed.review().deletes_records {
+    if matches!(change, Change::SetConfigs(..)) && reviewed.review().risk == Risk::Lossy {
         let ids = reviewed.identities().topic_ids(names.into_iter());
         client.check_topic_ids(Route::Controller, &ids).await?;
     }
