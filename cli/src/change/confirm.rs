@@ -17,51 +17,41 @@ pub struct Question<'a> {
     pub action: &'a str,
     /// Consequences, one line each.
     pub effects: &'a [String],
-    /// Id of the cluster, if known.
-    pub cluster_id: Option<&'a str>,
     /// Text that the user must type to confirm; without it, `yes` is enough.
     pub type_to_agree: Option<&'a str>,
     /// Advice for scripts, which cannot answer.
     pub without_person: &'static str,
 }
 
-impl Question<'_> {
-    /// Prints the change and its target to standard error.
-    fn show(&self, service: Option<&str>, context: &mut Context) {
-        let target = match (context.config.context_name(), service) {
-            (Some(name), _) => format!("in context \"{name}\""),
-            (None, Some(_)) => "without a context".to_owned(),
-            (None, None) => format!("at {}", context.config.bootstrap.value.join(",")),
-        };
-        let server = match service {
-            Some(service) => service.to_owned(),
-            None => format!("cluster {}", self.cluster_id.unwrap_or("unknown")),
-        };
+/// Describes the context and the server that a change is sent to. `service` has the name and the URLs of a service.
+pub(super) fn destination(cluster_id: Option<&str>, service: Option<&str>, context: &Context) -> String {
+    let target = match (context.config.context_name(), service) {
+        (Some(name), _) => format!("in context \"{name}\""),
+        (None, Some(_)) => "without a context".to_owned(),
+        (None, None) => format!("at {}", context.config.bootstrap.value.join(",")),
+    };
+    let server = match service {
+        Some(service) => service.to_owned(),
+        None => format!("cluster {}", cluster_id.unwrap_or("unknown")),
+    };
 
-        let mut target = escape(&target).into_owned();
-        if let Some(color) = context.config.color
-            && context.is_coloured()
-        {
-            target = color.paint(&target);
-        }
-
-        let action = escape(self.action);
-        let server = escape(&server);
-        context.io.print_stderr(&format!("about to {action} {target} ({server}):"));
-        for effect in self.effects {
-            context.warn(&format!("  {effect}"));
-        }
+    let mut target = escape(&target).into_owned();
+    if let Some(color) = context.config.color
+        && context.is_coloured()
+    {
+        target = color.paint(&target);
     }
+    format!(" {target} ({})", escape(&server))
 }
 
-/// Asks for confirmation unless `yes` is true. Returns an error if the user declines.
+/// Asks for confirmation of a change to local files, unless `yes` is true. Returns an error if the user declines.
 pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Result<(), CliError> {
-    if yes { Ok(()) } else { confirm_for(None, context, question) }
+    if yes { Ok(()) } else { confirm_for("", context, question) }
 }
 
-/// Asks for confirmation. With the name and the URLs of a service, it shows these instead of the cluster.
-pub fn confirm_for(
-    service: Option<&str>,
+/// Asks for confirmation of a change with this [`destination`].
+pub(super) fn confirm_for(
+    destination: &str,
     context: &mut Context,
     question: &Question<'_>,
 ) -> Result<(), CliError> {
@@ -69,7 +59,12 @@ pub fn confirm_for(
     if !context.io.is_interactive() {
         return Err(refused("confirmation required, but there is no terminal").hint(question.without_person));
     }
-    question.show(service, context);
+
+    context.io.print_stderr(&format!("about to {}{destination}:", escape(question.action)));
+    for effect in question.effects {
+        context.warn(&format!("  {effect}"));
+    }
+
     let asked = Instant::now();
     let agreed = match question.type_to_agree {
         Some(name) => context.io.ask.confirm_name(name),

@@ -9,7 +9,7 @@ use kr_ops::identity::Servers;
 use kr_ops::review::{Review, Reviewed, Risk};
 use kr_registry::Registry;
 
-use super::confirm::{Question, confirm_for};
+use super::confirm::{Question, confirm_for, destination};
 use super::print_verdict;
 use crate::args::ChangeArgs;
 use crate::context::Context;
@@ -174,9 +174,8 @@ fn ask(
     let question = Question {
         action: &review.action,
         effects: &review.effects,
-        cluster_id,
         type_to_agree: name_to_type.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };
-    confirm_for(service, context, &question)
+    confirm_for(&destination(cluster_id, service, context), context, &question)
 }

@@ -84,7 +84,6 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
         let question = Question {
             action: &action,
             effects: &losses,
-            cluster_id: None,
             type_to_agree: None,
             without_person: "repeat with --yes",
         };

@@ -225,7 +225,6 @@ async fn confirm_replacement(
     let question = Question {
         action: &format!("replace the disk of node {}", args.node),
         effects: &losses,
-        cluster_id: Some(&state.cluster_id),
         type_to_agree: None,
         without_person: "repeat with --yes",
     };

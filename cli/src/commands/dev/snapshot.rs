@@ -324,9 +324,5 @@ fn all_data_in(dir: &Path) -> String {
 
 fn ask(action: &str, effects: &[String], args: &ConfirmArgs, context: &mut Context) -> Result<(), CliError> {
     let without_person = "repeat with --yes";
-    confirm(
-        context,
-        &Question { action, effects, cluster_id: None, type_to_agree: None, without_person },
-        args.yes,
-    )
+    confirm(context, &Question { action, effects, type_to_agree: None, without_person }, args.yes)
 }
