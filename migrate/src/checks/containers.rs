@@ -10,9 +10,10 @@ use kr_text::settings_file::Service;
 use super::software::LAST_LINE;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::{PROTOCOL_VERSION, Voter};
+use crate::deployment::inner_listener::InnerListener;
 use crate::deployment::service::{
     Storage, is_container_name, log_directories, mounts, published_listeners, service_at, storage,
-    uses_host_network, zookeeper_services,
+    uses_host_network, variable_name, zookeeper_services,
 };
 use crate::deployment::zookeeper_users::{ZooKeeperUsers, names_server};
 use crate::deployment::{Deployment, has_image_of, unmanageable};
@@ -44,6 +45,19 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "Compose specification",
             judge: unfit_services,
+        },
+    },
+    Check {
+        id: "F10",
+        severity: Severity::Blocker,
+        title: "the new controller cannot reach a broker from its own container",
+        fix: "set these variables in the service, and apply them with `docker compose up -d` once its data is in a volume; \
+            clients keep their address",
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Properties],
+            reference: "KIP-866",
+            judge: unreachable_brokers,
         },
     },
 ];
@@ -120,6 +134,22 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
                 .at(Severity::Warning),
         ),
     }
+}
+
+fn unreachable_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
+    let mut found = Vec::new();
+    for node in given(facts) {
+        let Some(repair) = InnerListener::missing_from(node) else { continue };
+        let variables =
+            repair.settings.iter().map(|(key, value)| format!("{}={value}", variable_name(node, key)));
+        let variables = variables.collect::<Vec<_>>().join(" ");
+
+        let mut evidence =
+            vec![format!("advertises {} between brokers, and needs {variables}", repair.loopback)];
+        evidence.extend(repair.other_changes);
+        found.push(Symptom::of(&node.name, evidence.join(" and ")));
+    }
+    found
 }
 
 fn unfit_services(facts: &Facts<'_>) -> Vec<Symptom> {

@@ -3,6 +3,7 @@
 //! The unit of a node is on its machine, so the script reads it. A Compose file is an input, so this module reads its
 //! services. It starts nothing.
 
+pub(crate) mod inner_listener;
 pub(crate) mod service;
 pub(crate) mod zookeeper_users;
 
@@ -10,6 +11,7 @@ use std::path::Path;
 
 use kr_kafka::finding::Symptom;
 use kr_kafka::image::Vendor;
+use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -58,7 +60,10 @@ impl Deployment {
     pub fn coverage(self) -> &'static str {
         match self {
             Self::ServiceUnit => "the deployment was not checked yet: the first step reads the service units",
-            Self::Compose => "the deployment was checked in the Compose file",
+            Self::Compose => {
+                "the deployment was checked in the Compose file, but not its network: the script asks the running \
+                containers before its first change"
+            }
             Self::Unknown => "the deployment was not checked, and the scripts need your FUNCTIONS",
         }
     }
@@ -70,19 +75,23 @@ pub(crate) fn has_image_of(node: &Properties, vendor: Vendor) -> bool {
 
 /// Returns true if a node has no variable for a setting, and its image supplies this value.
 pub(crate) fn is_image_default(node: &Properties, key: &str, value: &str) -> bool {
-    let Some(image) = node.known_image().filter(|_| node.get(key).is_none()) else { return false };
+    let Some(vendor) = node.vendor().filter(|_| node.is_left_to_image(key)) else { return false };
     match (key, value) {
         ("log.dirs", _) => service::log_directories(node) == [value],
-        ("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512") => image.vendor == Vendor::Bitnami,
-        // The other images start from Kafka's example file.
+        // Debezium's image binds the address of the container.
+        ("listeners", _) if vendor == Vendor::Debezium => Listener::parse(value)
+            .zip(node.bound_listeners().first())
+            .is_some_and(|(running, own)| own.is_named(running.name) && own.port == running.port),
+        // The other images start from Kafka's example file, of which Bitnami's removes some lines.
         (
             "offsets.topic.replication.factor"
             | "transaction.state.log.replication.factor"
             | "transaction.state.log.min.isr",
             "1",
-        )
-        | ("group.initial.rebalance.delay.ms", "0")
-        | ("zookeeper.connection.timeout.ms", "18000") => image.vendor != Vendor::Confluent,
+        ) => vendor != Vendor::Confluent,
+        ("group.initial.rebalance.delay.ms", "0") | ("zookeeper.connection.timeout.ms", "18000") => {
+            matches!(vendor, Vendor::Debezium | Vendor::Wurstmeister)
+        }
         _ => false,
     }
 }

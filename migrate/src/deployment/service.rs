@@ -93,6 +93,14 @@ pub(crate) fn log_directories(node: &Properties) -> Vec<String> {
     }
 }
 
+/// Returns the variable with which a service sets a key. Bitnami's short name of a variable overrides its long one.
+pub(crate) fn variable_name(node: &Properties, key: &str) -> String {
+    let name = node.spelling(key);
+    let short = name.replacen("KAFKA_CFG_", "KAFKA_", 1);
+    let short_value = node.service().and_then(|service| service.variables.get(&short));
+    if short_value.is_some_and(|value| Some(value.trim()) == node.written(key)) { short } else { name }
+}
+
 /// Port of a container that has a fixed port on the host.
 struct PublishedPort<'a> {
     host: &'a str,

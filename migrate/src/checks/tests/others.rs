@@ -13,6 +13,7 @@ use super::World;
 use super::files::files;
 use super::trees::{KRAFT, MIGRATION, put, tree};
 use crate::compose::tests::compose_nodes;
+use crate::deployment::inner_listener::tests::container;
 use crate::source::certificates::Certificate;
 use crate::source::disks::{Disk, Meta, PartitionDir, Use};
 use crate::source::kafka::{HIDDEN, KafkaLogDir, KafkaNode, RunningConfig};
@@ -30,6 +31,10 @@ pub(super) const FAILING: &[Case] = &[
     ("B35", |world| run_with(world, "super.users", HIDDEN)),
     ("F08", |world| world.files = compose_nodes("bitnami/kafka:3.9", "", "")),
     ("F09", |world| world.files = compose_nodes("shop/kafka:3.9", "", "")),
+    ("F10", |world| {
+        world.files =
+            vec![container("bitnami/kafka:3.9", "", "KAFKA_CFG_LISTENERS=PLAINTEXT://localhost:9092")];
+    }),
     ("B36", |world| run_with(world, "log.dirs", HIDDEN)),
     ("O14", |world| {
         world.unfinished = vec![kr_kafka::finding::Symptom::of("c1", "needs ssl.keystore.location")]
