@@ -26,6 +26,8 @@ pub struct ForeignSettings {
     pub unknown: BTreeSet<String>,
     /// Names of those whose value has a placeholder such as `${env:NAME}`.
     pub unresolved: BTreeSet<String>,
+    /// Names of the variables that have no effect in the image for which they were written.
+    pub ignored: BTreeSet<String>,
 }
 
 impl ForeignSettings {
@@ -61,7 +63,8 @@ impl ForeignSettings {
 
     /// Sorts settings. Those for which `is_own` is true are skipped, whatever their value.
     pub(crate) fn sort(found: &Properties, is_own: fn(&str) -> bool) -> Result<Self, InterchangeError> {
-        let mut settings = Self { source: found.name.clone(), ..Self::default() };
+        let ignored = found.ignored_variables().into_iter().map(str::to_owned).collect();
+        let mut settings = Self { source: found.name.clone(), ignored, ..Self::default() };
         for (key, _) in found.entries() {
             let value = found.get(key).unwrap_or_default();
             let skipped = match kr_node::check_property(key, value) {

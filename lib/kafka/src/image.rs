@@ -1,6 +1,7 @@
 //! Container images of Kafka whose start scripts are known: their variables, directories and users.
 //!
-//! The values follow the public start scripts and Dockerfiles. [`crate::image_release`] reads the tags.
+//! The values follow the public start scripts and Dockerfiles. [`crate::image_release`] reads the tags, and
+//! [`crate::properties::image_variables`] translates the variables.
 
 /// Publisher of an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,8 +26,6 @@ pub struct Image {
     pub prefix: &'static str,
     /// Variable with the cluster id, with which the image formats the storage. `None` if it cannot run in KRaft mode.
     pub cluster_id_variable: Option<&'static str>,
-    /// Settings that the image takes from variables of its own, such as the node id.
-    pub own_variables: &'static [(&'static str, &'static str)],
     /// Default of `log.dirs`; `{id}` stands for the node id.
     pub log_directory: &'static str,
     /// Path at which a new volume is writable for the user of the image.
@@ -47,7 +46,6 @@ pub const CONFLUENT: Image = Image {
     repositories: &["confluentinc/cp-kafka", "confluentinc/cp-server", "confluentinc/cp-enterprise-kafka"],
     prefix: "KAFKA_",
     cluster_id_variable: Some("CLUSTER_ID"),
-    own_variables: &[],
     log_directory: "/var/lib/kafka/data",
     data_volume: "/var/lib/kafka/data",
     declared_volumes: &["/var/lib/kafka/data", "/etc/kafka/secrets"],
@@ -64,7 +62,6 @@ pub static IMAGES: [Image; 4] = [
         repositories: &["bitnami/kafka", "bitnamilegacy/kafka"],
         prefix: "KAFKA_CFG_",
         cluster_id_variable: Some("KAFKA_KRAFT_CLUSTER_ID"),
-        own_variables: &[],
         log_directory: "/bitnami/kafka/data",
         data_volume: "/bitnami/kafka",
         declared_volumes: &[],
@@ -77,12 +74,6 @@ pub static IMAGES: [Image; 4] = [
         repositories: &["debezium/kafka"],
         prefix: "KAFKA_",
         cluster_id_variable: Some("CLUSTER_ID"),
-        own_variables: &[
-            ("broker.id", "BROKER_ID"),
-            ("node.id", "NODE_ID"),
-            ("process.roles", "NODE_ROLE"),
-            ("zookeeper.connect", "ZOOKEEPER_CONNECT"),
-        ],
         log_directory: "/kafka/data/{id}",
         data_volume: "/kafka/data",
         declared_volumes: &["/kafka/data", "/kafka/logs", "/kafka/config"],
@@ -95,7 +86,6 @@ pub static IMAGES: [Image; 4] = [
         repositories: &["wurstmeister/kafka"],
         prefix: "KAFKA_",
         cluster_id_variable: None,
-        own_variables: &[],
         log_directory: "/kafka/kafka-logs-HOSTNAME",
         data_volume: "/kafka",
         declared_volumes: &["/kafka"],
@@ -110,6 +100,16 @@ impl Image {
     pub fn named(reference: &str) -> Option<&'static Self> {
         let (vendor, name, _) = split_reference(reference)?;
         IMAGES.iter().find(|image| image.repositories.contains(&format!("{vendor}/{name}").as_str()))
+    }
+
+    /// Returns the image of a vendor.
+    pub fn from_vendor(vendor: Vendor) -> &'static Self {
+        IMAGES.iter().find(|image| image.vendor == vendor).expect("every vendor has an image")
+    }
+
+    /// Returns the usual name of the image, such as `bitnami/kafka`.
+    pub fn repository(&self) -> &'static str {
+        self.repositories[0]
     }
 
     /// Returns the default log directory of a node.

@@ -68,6 +68,7 @@ pub(super) fn report(settings: &ForeignSettings, context: &mut Context) {
         (&settings.own, "`kr dev` has its own ids, directories, listeners and logins"),
         (&settings.unknown, "`kr dev` does not know them"),
         (&settings.unresolved, "their values have placeholders; use --set"),
+        (&settings.ignored, "the image that the other variables are for ignores them"),
     ] {
         if !names.is_empty() {
             let names: Vec<&str> = names.iter().map(String::as_str).collect();

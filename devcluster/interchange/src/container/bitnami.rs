@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use kr_devcluster::ScramCredential;
 use kr_kafka::jaas;
+use kr_kafka::properties::image_logins::{BITNAMI_MECHANISMS, BITNAMI_PASSWORD, BITNAMI_USER};
 use kr_kafka::properties::{Properties, listener_prefix, login_key};
 use kr_text::env_file::Variables;
 
@@ -12,9 +13,6 @@ use super::logins::{listeners_with, read};
 use crate::error::InterchangeError;
 
 const MECHANISMS: &str = "sasl.enabled.mechanisms";
-/// Login that the image has for clients unless the variables name others.
-const DEFAULT_USER: &str = "user";
-const DEFAULT_PASSWORD: &str = "bitnami";
 
 /// Finds a file in the configuration directories of the image.
 pub(super) fn config_file(image: &Path, name: &str) -> Option<PathBuf> {
@@ -48,8 +46,8 @@ pub(super) fn take_users(
         || settings
             .entries()
             .any(|(key, _)| key.ends_with("plain.sasl.jaas.config") || key == "sasl.jaas.config");
-    let users = passwords(variables, if has_own_users { "" } else { DEFAULT_USER })?;
-    defaults.set(MECHANISMS, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", None);
+    let users = passwords(variables, if has_own_users { "" } else { BITNAMI_USER })?;
+    defaults.set(MECHANISMS, BITNAMI_MECHANISMS, None);
     let options: Vec<_> = users.iter().map(|(name, password)| (format!("user_{name}"), password)).collect();
     for listener in &listeners {
         let has_plain =
@@ -69,7 +67,7 @@ fn passwords(
         text.split([',', ';', ' ']).filter(|word| !word.is_empty()).map(str::to_owned).collect()
     };
     let names = words(take(variables, "KAFKA_CLIENT_USERS")?.as_deref().unwrap_or(default_user));
-    let passwords = words(take(variables, "KAFKA_CLIENT_PASSWORDS")?.as_deref().unwrap_or(DEFAULT_PASSWORD));
+    let passwords = words(take(variables, "KAFKA_CLIENT_PASSWORDS")?.as_deref().unwrap_or(BITNAMI_PASSWORD));
     if !names.is_empty() && names.len() != passwords.len() {
         return Err(InterchangeError::refused(
             "KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS have different lengths",
@@ -82,7 +80,7 @@ fn passwords(
             users.insert(
                 name,
                 take(variables, &format!("{prefix}_PASSWORD"))?
-                    .unwrap_or_else(|| DEFAULT_PASSWORD.to_owned()),
+                    .unwrap_or_else(|| BITNAMI_PASSWORD.to_owned()),
             );
         }
     }

@@ -5,10 +5,10 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use kr_devcluster::{MAX_NODES, SecureMode, Spec};
+use kr_kafka::image::Vendor;
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties};
 
-use super::variables::Vendor;
 use crate::error::InterchangeError;
 
 const LISTENERS: &str = "listeners";
@@ -20,7 +20,7 @@ const CONTROLLER_PORT: u16 = 19092;
 /// Converts the hosts and ports that brokers had before `listeners`, and applies the defaults of the vendor's image. As in
 /// Kafka, `listeners` and `advertised.listeners` override them. `is_derived` is true if the user did not set
 /// `listeners`, so that any value of it was derived from `advertised.listeners`.
-pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is_derived: bool) {
+pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Option<Vendor>, is_derived: bool) {
     let original = settings.clone();
     // The older settings describe only one listener, with the name PLAINTEXT.
     let has_default_name =
@@ -44,7 +44,7 @@ pub(super) fn apply_older_settings(settings: &mut Properties, vendor: Vendor, is
     }
 
     let lacks_listeners = original.get(LISTENERS).is_none();
-    let must_set_listeners = if matches!(vendor, Vendor::Bitnami | Vendor::Debezium) {
+    let must_set_listeners = if matches!(vendor, Some(Vendor::Bitnami | Vendor::Debezium)) {
         // These images have a default listener, which also replaces a derived one.
         lacks_listeners || is_derived
     } else {

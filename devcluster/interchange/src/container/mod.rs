@@ -19,14 +19,15 @@ use kr_devcluster::{
     ClusterDir, ScramCredential, Spec, State, TopicSpec, is_deployment_property, parse_cluster_id,
     without_effect,
 };
+use kr_kafka::image::Vendor;
 use kr_kafka::listener::Listener;
-use kr_kafka::properties::Properties;
+use kr_kafka::properties::{Properties, image_variables};
 use kr_text::env_file::Variables;
 use kr_text::settings_file::SettingsFile;
 
 pub use self::logins::{jaas_file, system_property};
 pub use self::storage::StorageFormat;
-use self::variables::{Vendor, skipped};
+use self::variables::skipped;
 use crate::error::InterchangeError;
 use crate::settings::{ForeignSettings, ZOOKEEPER_COMPATIBLE};
 
@@ -52,7 +53,8 @@ pub struct Container {
     settings: Properties,
     /// All variables that are not empty.
     variables: Variables,
-    vendor: Vendor,
+    /// Image for which the variables were written, as far as they show it.
+    vendor: Option<Vendor>,
     /// Root of the container's files.
     image: PathBuf,
     jaas_file: Option<PathBuf>,
@@ -81,9 +83,9 @@ impl Container {
     /// Fails if a file cannot be read, or the users do not match their passwords.
     pub fn read(files: &[PathBuf], mut variables: Variables, image: &Path) -> Result<Self, InterchangeError> {
         let mut notes = Vec::from_iter(variables::remove_empty(&mut variables));
-        let vendor = Vendor::of(&variables);
-        if vendor == Vendor::Debezium {
-            variables::add_prefixes(&mut variables);
+        let vendor = image_variables::guess_vendor(&variables);
+        if vendor == Some(Vendor::Debezium) {
+            image_variables::rename_debezium_variables(&mut variables);
         }
 
         let of_files = read_files(files)?;
@@ -97,7 +99,7 @@ impl Container {
         // Bitnami's defaults come first, so that the files and the variables override them.
         let mut settings = Properties::parse("the container", b"");
         let mut credentials = Vec::new();
-        if vendor == Vendor::Bitnami {
+        if vendor == Some(Vendor::Bitnami) {
             let configured = combined(&of_files, &remaining, vendor);
             credentials =
                 bitnami::take_users(&configured, &mut remaining, jaas_file.is_some(), &mut settings)?;
@@ -106,7 +108,10 @@ impl Container {
         combined(&of_files, &remaining, vendor)
             .entries()
             .for_each(|(key, value)| settings.set(key, value, None));
-        notes.splice(..0, variables::note_unused(&Properties::of_variables("the environment", remaining)));
+        notes.splice(
+            ..0,
+            variables::note_unused(&Properties::from_any_spelling("the environment", remaining)),
+        );
 
         notes.extend(docker_port_warning(&variables, image));
         logins::resolve_stores(&mut settings, &image.join("etc/kafka/secrets"))?;
@@ -269,9 +274,9 @@ fn raise_segment_size(settings: &mut Properties) -> Option<String> {
 }
 
 /// Returns the settings of the files, overridden by those of the variables.
-fn combined(of_files: &Properties, variables: &Variables, vendor: Vendor) -> Properties {
+fn combined(of_files: &Properties, variables: &Variables, vendor: Option<Vendor>) -> Properties {
     let mut settings = of_files.clone();
-    let of_variables = Properties::of_variables("the environment", variables.clone());
+    let of_variables = Properties::from_any_spelling("the environment", variables.clone());
     of_variables.entries().for_each(|(key, value)| settings.set(key, value, None));
 
     let is_given =

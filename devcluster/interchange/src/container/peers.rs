@@ -6,12 +6,13 @@
 use std::net::IpAddr;
 
 use kr_client::options::secret::is_secret_name;
+use kr_kafka::image::Vendor;
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
 use kr_kafka::secrets::has_secret_url;
 use kr_text::env_file::Variables;
 
-use super::variables::{Vendor, is_for_kafka};
+use super::variables::is_for_kafka;
 use crate::error::InterchangeError;
 
 const OFFSETS_FACTOR: &str = "offsets.topic.replication.factor";
@@ -49,7 +50,11 @@ fn coordinator(settings: &Properties) -> Option<&'static str> {
 }
 
 /// Returns the reason why the settings need other containers. `declared` is the number of brokers in the options.
-pub(super) fn evidence(settings: &Properties, vendor: Vendor, declared: Option<u32>) -> Option<String> {
+pub(super) fn evidence(
+    settings: &Properties,
+    vendor: Option<Vendor>,
+    declared: Option<u32>,
+) -> Option<String> {
     if let Some(key) = QUORUM.iter().find(|key| settings.list(key).len() > 1) {
         return Some(format!("{key} names {} controllers", settings.list(key).len()));
     }
@@ -70,7 +75,7 @@ pub(super) fn evidence(settings: &Properties, vendor: Vendor, declared: Option<u
     }
 
     // The images of Bitnami, Debezium and wurstmeister lower the default to 1.
-    let has_default_of_three = matches!(vendor, Vendor::Confluent | Vendor::Unknown);
+    let has_default_of_three = matches!(vendor, Some(Vendor::Confluent) | None);
     (has_default_of_three && settings.is_kraft()).then(|| {
         format!("process.roles is only broker, and {OFFSETS_FACTOR} has its default of 3; set it to 1 if this is the only broker")
     })

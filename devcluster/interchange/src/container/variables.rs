@@ -23,66 +23,6 @@ const PREFIXES: [&str; 14] = [
     "TOPICS",
 ];
 
-/// Variables of Debezium's image, which stand for the same names after `KAFKA_`.
-const WITHOUT_PREFIX: [&str; 7] = [
-    "ADVERTISED_HOST_NAME",
-    "ADVERTISED_PORT",
-    "BROKER_ID",
-    "CREATE_TOPICS",
-    "HOST_NAME",
-    "NODE_ID",
-    "ZOOKEEPER_CONNECT",
-];
-
-/// Image for which the variables were written, as far as they show it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Vendor {
-    Bitnami,
-    Debezium,
-    /// Only this image derives the listeners from the advertised ones in ZooKeeper mode.
-    Confluent,
-    Unknown,
-}
-
-impl Vendor {
-    pub(super) fn of(variables: &Variables) -> Self {
-        let has = |start: &str| variables.keys().any(|name| name.starts_with(start));
-        if [
-            "KAFKA_CFG_",
-            "ALLOW_PLAINTEXT_LISTENER",
-            "KAFKA_CLIENT_USERS",
-            "KAFKA_ENABLE_KRAFT",
-            "KAFKA_KRAFT_",
-        ]
-        .into_iter()
-        .any(has)
-        {
-            Self::Bitnami
-        } else if (has("ZOOKEEPER_CONNECT") && !has("KAFKA_ZOOKEEPER_CONNECT")) || has("NODE_ROLE") {
-            Self::Debezium
-        } else if has("KAFKA_ADVERTISED_LISTENERS")
-            && !has("KAFKA_LISTENERS")
-            && !has("KAFKA_ADVERTISED_HOST_NAME")
-        {
-            Self::Confluent
-        } else {
-            Self::Unknown
-        }
-    }
-}
-
-/// Gives the variables of Debezium's image the names that the other images use.
-pub(super) fn add_prefixes(variables: &mut Variables) {
-    for name in WITHOUT_PREFIX {
-        if let Some(value) = variables.remove(name) {
-            variables.entry(format!("KAFKA_{name}")).or_insert(value);
-        }
-    }
-    if let Some(role) = variables.remove("NODE_ROLE").filter(|role| role != "combined") {
-        variables.entry("KAFKA_PROCESS_ROLES".to_owned()).or_insert(role);
-    }
-}
-
 /// Returns true for a variable that configures a broker or its image.
 pub(super) fn is_for_kafka(name: &str) -> bool {
     // The image sets KAFKA_HOME itself.

@@ -1,146 +1,158 @@
 //! Settings of a node in a container, whose image turns variables into a `server.properties`.
 //!
-//! The images of Apache and Confluent use `KAFKA_LOG_DIRS` for `log.dirs`, and that of Bitnami `KAFKA_CFG_LOG_DIRS`. Two
-//! underscores stand for `_` and three for `-`. Defaults that an image adds are not known here.
+//! [`super::image_variables`] has the rules of the images. This file keeps the variables with the settings, and writes
+//! changed settings back as variables.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_text::env_file::{self, Variables};
-use kr_text::properties;
 use kr_text::settings_file::Service;
 
-use super::image_variables::in_general_form;
-use super::{Properties, keys};
-use crate::image::Image;
-use crate::listener::Listener;
+use super::Properties;
+use super::image_variables::{
+    ADVERTISED, BITNAMI_PREFIX, LISTENERS, Settings, Translation, as_variable, has_general_mode,
+    has_name_with, vendor_by_spelling,
+};
+use crate::image::{Image, Vendor, split_reference};
 
-const PREFIX: &str = "KAFKA_";
-const BITNAMI_PREFIX: &str = "KAFKA_CFG_";
-/// Starts of the names, after the prefix, of variables for the start script and the JVM.
-const OF_LAUNCHER: [&str; 10] = [
-    "OPTS",
-    "HEAP_OPTS",
-    "JMX_",
-    "JVM_",
-    "GC_LOG_OPTS",
-    "LOG4J_",
-    "TOOLS_LOG4J_",
-    "VERSION",
-    "HOME",
-    "CREATE_TOPICS",
-];
-/// Parts of keys that the general rule cannot express, by what it makes of them.
-const SPELLINGS: [(&str, &str); 4] = [
-    ("listener.name.sasl.ssl.", "listener.name.sasl_ssl."),
-    ("listener.name.sasl.plaintext.", "listener.name.sasl_plaintext."),
-    ("zookeeper.client.cnxn.socket", "zookeeper.clientCnxnSocket"),
-    ("zookeeper.clientcnxnsocket", "zookeeper.clientCnxnSocket"),
-];
+/// Start of the comment that names the image of an env file whose variables do not show it.
+const IMAGE_COMMENT: &str = "# image: ";
+/// Variables with the port for JMX.
+const JMX_PORTS: [&str; 3] = ["JMX_PORT", "JMXPORT", "KAFKA_JMX_PORT"];
+/// Variables with options of the JVM.
+const JVM_OPTIONS: [&str; 4] = ["EXTRA_ARGS", "JAVA_TOOL_OPTIONS", "KAFKA_JMX_OPTS", "KAFKA_OPTS"];
 
 /// Origin of the settings of a node in a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Container {
     variables: Variables,
-    /// Name of the variable of each setting.
-    names: BTreeMap<String, String>,
-    prefix: &'static str,
+    translation: Translation,
+    /// Settings before any change.
+    original: Settings,
     may_quote: bool,
     service: Option<Arc<Service>>,
-}
-
-/// Returns true if a service is a broker or a controller. Services that only run Kafka's tools in the same image
-/// customarily set the variable to `ignored`.
-pub(super) fn is_kafka_node(variables: &Variables) -> bool {
-    let names = [PREFIX, BITNAMI_PREFIX]
-        .map(|prefix| ["ZOOKEEPER_CONNECT", "PROCESS_ROLES"].map(|name| [prefix, name].concat()));
-    names.iter().flatten().any(|name| variables.get(name).is_some_and(|value| value != "ignored"))
 }
 
 /// Returns true if a text has more `KAFKA_*` variables than settings of a properties file.
 pub(super) fn is_env_file(text: &str) -> bool {
     let count =
         |is_wanted: fn(&str) -> bool| env_file::assignments(text).filter(|(name, _)| is_wanted(name)).count();
-    count(|name| name.starts_with("KAFKA_")) > count(|name| name.contains('.') && !name.starts_with("KAFKA_"))
+    let is_variable = |name: &str| name.starts_with("KAFKA_") || name == "ZOOKEEPER_CONNECT";
+    count(is_variable) > count(|name| name.contains('.') && !name.starts_with("KAFKA_"))
 }
 
-pub(super) fn key_of(name: &str) -> String {
-    let key = name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_");
-    SPELLINGS.iter().fold(key, |key, (written, meant)| key.replace(written, meant))
-}
-
-/// Images write a variable into the file as it is, so Kafka reads it with the syntax of a properties file: a backslash
-/// escapes a character or continues the line, and any other line break ends the value.
-fn as_read_by_kafka(variable: &str) -> String {
-    let line = format!("key={variable}");
-    let entry = properties::lines(&line).next().and_then(|line| line.entry);
-    entry.map(|(_, value)| value).unwrap_or_default()
-}
-
-/// Inverse of [`as_read_by_kafka`].
-fn as_variable(value: &str) -> String {
-    value.replace('\\', "\\\\").replace('\n', "\\n").replace('\r', "\\r")
+/// Returns the vendor of an env file that names no image. Such a file is written back, so it needs more evidence than
+/// the environment: a stray variable of Bitnami must not change the meaning of the others.
+fn vendor_of_env_file(variables: &Variables) -> Option<Vendor> {
+    vendor_by_spelling(variables).filter(|_| !has_general_mode(variables))
 }
 
 impl Container {
-    /// Converts a service of a Compose file to settings.
-    pub(super) fn of_service(file: &str, service: Service) -> Properties {
-        let mut properties =
-            Self::settings(format!("{file}#{}", service.name), in_general_form(&service), true);
-        if let Some(container) = &mut properties.container {
-            container.prefix = service
-                .image
-                .as_deref()
-                .and_then(Image::named)
-                .map_or(container.prefix, |image| image.prefix);
-            container.service = Some(Arc::new(service));
-        }
-        properties
+    /// Converts a service of a Compose file to settings. Returns `None` unless it is a broker or a controller.
+    pub(super) fn read_service(file: &str, service: Service) -> Option<Properties> {
+        let reference = service.image.as_deref().unwrap_or_default();
+        let vendor = match (Image::named(reference), split_reference(reference)) {
+            (Some(image), _) => Some(image.vendor),
+            (None, Some(("apache", ..))) => None,
+            (None, _) => vendor_of_env_file(&service.variables),
+        };
+        let mut node =
+            Self::settings(format!("{file}#{}", service.name), service.variables.clone(), vendor, true);
+
+        // Services that only run Kafka's tools set the variable to `ignored`, or have such a command in Debezium's image.
+        let has_mode = ["zookeeper.connect", "process.roles"]
+            .iter()
+            .any(|key| node.get(key).is_some_and(|value| value != "ignored"));
+        let is_tool =
+            vendor == Some(Vendor::Debezium) && service.fields["command"].to_string().contains("-topic");
+        node.container.as_mut()?.service = Some(Arc::new(service));
+        (has_mode && !is_tool).then_some(node)
+    }
+
+    /// Converts an env file to settings.
+    pub(super) fn read_env_file(name: String, text: &str) -> Properties {
+        let variables = env_file::parse(text);
+        let named = text.lines().find_map(|line| Image::named(line.strip_prefix(IMAGE_COMMENT)?.trim()));
+        let vendor = named.map(|image| image.vendor).or_else(|| vendor_of_env_file(&variables));
+        Self::settings(name, variables, vendor, env_file::has_quotes(text))
     }
 
     /// Converts variables to settings.
-    pub(super) fn settings(name: String, variables: Variables, may_quote: bool) -> Properties {
-        let is_bitnami = variables.keys().any(|name| name.starts_with(BITNAMI_PREFIX));
-        let mut names = BTreeMap::new();
-        for name in variables.keys() {
-            if let Some(rest) = name.strip_prefix(BITNAMI_PREFIX) {
-                names.insert(key_of(rest), name.clone());
-            } else if let Some(rest) = name.strip_prefix(PREFIX) {
-                // Bitnami's image has many variables of its own, and accepts a few settings without CFG_.
-                let is_setting = !is_bitnami || keys::is_known(&key_of(rest));
-                if is_setting && !OF_LAUNCHER.iter().any(|start| rest.starts_with(start)) {
-                    names.entry(key_of(rest)).or_insert_with(|| name.clone());
-                }
-            }
-        }
+    pub(super) fn settings(
+        name: String,
+        variables: Variables,
+        vendor: Option<Vendor>,
+        may_quote: bool,
+    ) -> Properties {
+        let translation = Translation::new(vendor, &variables);
+        let original = translation.settings(&variables);
+
         let mut properties = Properties::parse(name, b"");
-        for (key, name) in &names {
-            properties.set(key, &as_read_by_kafka(&variables[name]), None);
+        let has_variable = |key| original.get(key).is_some_and(|setting| setting.variable.is_some());
+        let follows_advertised = has_variable(ADVERTISED) && !has_variable(LISTENERS);
+        for (key, setting) in &original {
+            properties.set(
+                key,
+                &setting.value,
+                (key == LISTENERS && follows_advertised).then_some(ADVERTISED),
+            );
         }
-        add_listeners(&mut properties);
-        let prefix = if is_bitnami { BITNAMI_PREFIX } else { PREFIX };
-        properties.container = Some(Self { variables, names, prefix, may_quote, service: None });
+
+        properties.container = Some(Self { variables, translation, original, may_quote, service: None });
         properties
     }
 
     fn name_of(&self, key: &str) -> String {
-        let derived = || key.replace('_', "__").replace('-', "___").replace('.', "_").to_uppercase();
-        self.names.get(key).cloned().unwrap_or_else(|| format!("{}{}", self.prefix, derived()))
+        let used = self.original.get(key).and_then(|setting| setting.variable.clone());
+        used.unwrap_or_else(|| self.translation.variable_for(key))
+    }
+
+    /// Returns the variables with which the image gives a node its settings. Those of unchanged settings stay as they are.
+    fn variables_for(&self, node: &Properties) -> Variables {
+        let wanted = |key: &str| node.entries().filter(|(own, _)| *own == key).last().map(|(_, value)| value);
+        let is_changed =
+            |key: &str| wanted(key) != self.original.get(key).map(|setting| setting.value.as_str());
+        let assignment = |(key, value): (&str, &str)| (self.name_of(key), as_variable(value));
+
+        // A setting can have several variables, of which one overrides the others.
+        let mut variables = self.variables.clone();
+        variables.retain(|name, _| {
+            let is_source = |key: &String| self.original[key].variable.as_ref() == Some(name);
+            let key = self.original.keys().find(|key| is_source(key)).cloned();
+            !key.into_iter().chain(self.translation.key_of(name)).any(|key| is_changed(&key))
+        });
+        variables.extend(node.entries().filter(|(key, _)| is_changed(key)).map(assignment));
+
+        // A change must not alter a setting that the image derives from it.
+        let result = self.translation.settings(&variables);
+        let is_altered =
+            |(key, value): &(&str, &str)| result.get(*key).is_none_or(|setting| setting.value != *value);
+        variables.extend(node.entries().filter(is_altered).map(assignment));
+
+        if node.is_kraft() {
+            // This switch keeps older images of Bitnami in ZooKeeper mode. Newer ones follow the roles.
+            variables.remove("KAFKA_ENABLE_KRAFT");
+        }
+        variables
+    }
+
+    /// Returns the comment that names the image, if these variables would otherwise be read with other rules.
+    fn image_comment(&self, variables: &Variables) -> Option<String> {
+        let vendor = self.translation.vendor?;
+        let is_evident = match vendor_of_env_file(variables) {
+            Some(found) => found == vendor,
+            None => vendor == Vendor::Confluent && !has_name_with(variables, BITNAMI_PREFIX),
+        };
+        (!is_evident).then(|| format!("{IMAGE_COMMENT}{}\n", Image::from_vendor(vendor).repository()))
     }
 }
 
-/// Adds the listeners that images derive from the advertised ones: the same ports on all addresses.
-fn add_listeners(properties: &mut Properties) {
-    const ADVERTISED: &str = "advertised.listeners";
-    if properties.get("listeners").is_some() || properties.get(ADVERTISED).is_none() {
-        return;
-    }
-    let bound = |text: &str| match Listener::parse(text) {
-        Some(listener) => format!("{}://0.0.0.0:{}", listener.name, listener.port),
-        None => text.to_owned(),
-    };
-    let listeners: Vec<String> = properties.list(ADVERTISED).into_iter().map(bound).collect();
-    properties.set("listeners", &listeners.join(","), Some(ADVERTISED));
+/// Returns true for an option of the JVM that opens a port for monitoring.
+fn opens_monitoring_port(option: &str) -> bool {
+    let is_jmx = option.contains("jmxremote.port=") || option.contains("jmxremote.rmi.port=");
+    let is_exporter =
+        option.starts_with("-javaagent:") && ["jmx", "jolokia"].iter().any(|name| option.contains(name));
+    is_jmx || is_exporter
 }
 
 impl Properties {
@@ -159,6 +171,28 @@ impl Properties {
         Image::named(self.image()?)
     }
 
+    /// Returns the vendor whose rules translate the variables: that of the image, or the one that the variables show.
+    pub fn vendor(&self) -> Option<Vendor> {
+        self.container.as_ref()?.translation.vendor
+    }
+
+    /// Returns true if a node in a container has no variable for a key, so that its image chooses the value.
+    pub fn is_left_to_image(&self, key: &str) -> bool {
+        self.container.as_ref().is_some_and(|container| match container.original.get(key) {
+            Some(setting) => setting.variable.is_none() && self.written(key) == Some(&setting.value),
+            None => self.written(key).is_none(),
+        })
+    }
+
+    /// Returns false if the image of a node has no spelling for a key, such as one with a hyphen.
+    pub fn can_set(&self, key: &str) -> bool {
+        self.container.as_ref().is_none_or(|container| {
+            let translation = container.translation;
+            translation.has_escapes()
+                || translation.key_of(&translation.variable_for(key)).as_deref() == Some(key)
+        })
+    }
+
     /// Returns the service of a Compose file from which the settings come.
     pub fn service(&self) -> Option<&Service> {
         self.container.as_ref()?.service.as_deref()
@@ -169,44 +203,48 @@ impl Properties {
         self.container.as_ref().map_or_else(|| key.to_owned(), |container| container.name_of(key))
     }
 
-    /// Sets the variable with the cluster id, if the node has a known image.
+    /// Sets the variable with the cluster id, if the vendor of the node's image is known.
     pub fn set_cluster_id(&mut self, id: &str) {
-        let name = self.known_image().and_then(|image| image.cluster_id_variable);
+        let name = self.vendor().and_then(|vendor| Image::from_vendor(vendor).cluster_id_variable);
         if let Some((name, container)) = name.zip(self.container.as_mut()) {
             container.variables.insert(name.to_owned(), id.to_owned());
         }
     }
 
+    /// Removes the variables and JVM options that open a port for JMX or for an exporter of metrics.
+    pub fn remove_monitoring_ports(&mut self) {
+        let Some(Container { variables, .. }) = &mut self.container else { return };
+        variables.retain(|name, _| !JMX_PORTS.contains(&name.as_str()));
+        for (name, options) in variables {
+            if JVM_OPTIONS.contains(&name.as_str()) && options.split_whitespace().any(opens_monitoring_port) {
+                let kept = options.split_whitespace().filter(|option| !opens_monitoring_port(option));
+                *options = kept.collect::<Vec<_>>().join(" ");
+            }
+        }
+    }
+
     /// Returns the names of the variables that are no setting, or that another variable overrides.
     pub fn unused_variables(&self) -> Vec<&str> {
-        let Some(Container { variables, names, .. }) = &self.container else { return Vec::new() };
+        let Some(Container { variables, original, .. }) = &self.container else { return Vec::new() };
         variables
             .keys()
-            .filter(|name| !names.values().any(|used| used == *name))
+            .filter(|name| !original.values().any(|setting| setting.variable.as_ref() == Some(name)))
             .map(String::as_str)
             .collect()
     }
 
-    /// Formats the settings of a node in a container as an env file, together with its other variables.
+    /// Returns the names of the variables that look like settings, but have no effect in the image.
+    pub fn ignored_variables(&self) -> Vec<&str> {
+        let Some(Container { variables, translation, .. }) = &self.container else { return Vec::new() };
+        variables.keys().map(String::as_str).filter(|name| translation.ignores(name)).collect()
+    }
+
+    /// Formats the variables of a node in a container as an env file. Only those of changed settings differ from the
+    /// variables that were read.
     pub fn env_file(&self) -> Option<String> {
         let container = self.container.as_ref()?;
-        let mut variables = container.variables.clone();
-        // A setting can also have a variable that another one overrides.
-        let is_setting = |name: &str| {
-            let rest = name.strip_prefix(BITNAMI_PREFIX).or_else(|| name.strip_prefix(PREFIX));
-            rest.is_some_and(|rest| container.names.contains_key(&key_of(rest)))
-        };
-        variables.retain(|name, _| !is_setting(name));
-        if self.is_kraft() {
-            // This switch keeps older images of Bitnami in ZooKeeper mode. Newer ones follow the roles.
-            variables.remove("KAFKA_ENABLE_KRAFT");
-        }
-        variables.extend(self.entries().map(|(key, value)| (container.name_of(key), as_variable(value))));
-
-        for (key, name) in self.known_image().into_iter().flat_map(|image| image.own_variables) {
-            variables.remove(*name);
-            variables.extend(self.written(key).map(|value| ((*name).to_owned(), value.to_owned())));
-        }
-        Some(variables.iter().map(|(name, value)| env_file::line(name, value, container.may_quote)).collect())
+        let variables = container.variables_for(self);
+        let lines = variables.iter().map(|(name, value)| env_file::line(name, value, container.may_quote));
+        Some(container.image_comment(&variables).into_iter().chain(lines).collect())
     }
 }

@@ -1,5 +1,7 @@
 //! Env files and Compose files, read from a directory.
 
+use kr_text::env_file;
+
 use super::*;
 
 fn open(files: &[(&str, &[u8])], shell: &[(&str, &str)]) -> Result<Vec<Properties>, String> {
@@ -80,14 +82,14 @@ services:
     let first = [
         "broker.id=1",
         "broker.rack=${RACK}",
-        "inter.broker.protocol.version=3.10",
+        "inter.broker.protocol.version=3.1",
         "zookeeper.connect=zk:2181",
     ];
     assert_eq!(settings(&nodes[0]), first);
     let second = ["broker.id=2", "ssl.key.password=${file:/s:key}", "zookeeper.connect=other:2181"];
     assert_eq!(settings(&nodes[1]), second);
     assert_eq!((nodes[2].node_id(), nodes[2].get("zookeeper.connect")), (Some(3), Some("zk:2181")));
-    assert!(nodes[0].is_unresolved("broker.rack") && nodes[2].is_unresolved("broker.rack"));
+    assert!(nodes[0].is_unresolved("broker.rack") && nodes[2].get("broker.rack").is_none());
     assert!(nodes[1].env_file().is_some_and(|text| text.contains("PASSWORD='${file:/s:key}'\n")));
 }
 
@@ -112,10 +114,107 @@ fn variable_has_the_syntax_of_a_properties_file() {
         (r"RULE:^CN=(.*)\\.example$/$1/", r"RULE:^CN=(.*)\.example$/$1/"),
         (r"first\nsecond", "first\nsecond"),
     ] {
-        let node = Properties::of_variables("n", [("KAFKA_A_B".to_owned(), variable.to_owned())].into());
+        // A value with a line break comes from a Compose file or from quotes, so its env file may have quotes.
+        let variables = [("KAFKA_A_B".to_owned(), variable.to_owned())].into();
+        let node = Container::settings("n".to_owned(), variables, None, true);
         assert_eq!(node.get("a.b"), Some(value));
         assert_eq!(Properties::parse("n", &node.text()).get("a.b"), Some(value));
         let written = env_file::parse(&node.env_file().expect("it is a container"));
         assert_eq!(Properties::of_variables("n", written).get("a.b"), Some(value));
     }
+}
+
+const BITNAMI: &str = "bitnami/kafka:3.9";
+const CONFLUENT: &str = "confluentinc/cp-kafka:7.9.2";
+const DEBEZIUM: &str = "debezium/kafka:3.1";
+
+/// Reads a service with variables that are separated by spaces, and the variable for ZooKeeper of every image.
+fn service(image: &str, variables: &str) -> Properties {
+    let prefix = match image {
+        BITNAMI => "KAFKA_CFG_",
+        DEBEZIUM => "",
+        _ => "KAFKA_",
+    };
+    let variables: Vec<String> =
+        format!("{prefix}ZOOKEEPER_CONNECT=zk {variables}").split_whitespace().map(str::to_owned).collect();
+    let text = format!("services:\n  kafka:\n    image: {image}\n    environment: {variables:?}\n");
+    open(&[("compose.yml", text.as_bytes())], &[]).expect("one node").remove(0)
+}
+
+fn written_variables(node: &Properties) -> Variables {
+    env_file::parse(&node.env_file().expect("it is a container"))
+}
+
+#[test]
+fn variables_mean_the_same_in_a_service_an_env_file_and_the_environment() {
+    const ADVERTISED: &str = "ADVERTISED_LISTENERS=PLAINTEXT://a:1";
+    for (image, variables, key, value) in [
+        (BITNAMI, "KAFKA_CFG_NUM_PARTITIONS=3 KAFKA_NUM_PARTITIONS=6", "num.partitions", Some("6")),
+        (BITNAMI, "KAFKA_COMPRESSION_TYPE=gzip", "compression.type", None),
+        (BITNAMI, "KAFKA_CFG_MESSAGE_MAX_BYTES=1 KAFKA_MAX_MESSAGE_BYTES=2", "message.max.bytes", Some("2")),
+        (BITNAMI, "KAFKA_LOGS_DIRS=/a KAFKA_LOG_DIRS=/b", "log.dirs", Some("/b")),
+        (BITNAMI, "KAFKA_CFG_A__B___C=1", "a..b...c", Some("1")),
+        (BITNAMI, &format!("KAFKA_CFG_{ADVERTISED}"), "listeners", Some("PLAINTEXT://0.0.0.0:9092")),
+        (DEBEZIUM, &format!("KAFKA_{ADVERTISED}"), "listeners", Some("PLAINTEXT://0.0.0.0:9092")),
+        (DEBEZIUM, "PORT=2", "listeners", Some("PLAINTEXT://0.0.0.0:2")),
+        (DEBEZIUM, "KAFKA_BROKER_ID=7 BROKER_ID=2 NODE_ID=3", "broker.id", Some("3")),
+        (DEBEZIUM, "KAFKA_A__B=1", "a..b", Some("1")),
+        (CONFLUENT, &format!("KAFKA_{ADVERTISED}"), "listeners", Some("PLAINTEXT://0.0.0.0:1")),
+        (CONFLUENT, "KAFKA_A__B___C=1 ALLOW_PLAINTEXT_LISTENER=yes", "a_b-c", Some("1")),
+    ] {
+        let node = service(image, variables);
+        let given = node.variables().expect("it is a container").clone();
+        let text = node.env_file().expect("it is a container");
+
+        assert_eq!(node.get(key), value, "{variables}");
+        assert_eq!(written_variables(&node), given);
+        assert_eq!(
+            settings(&open(&[("n.env", text.as_bytes())], &[]).expect("one node")[0]),
+            settings(&node)
+        );
+        assert_eq!(settings(&Properties::of_variables("n", given)), settings(&node));
+    }
+}
+
+#[test]
+fn env_file_names_an_image_that_its_variables_do_not_show() {
+    let older_names = "KAFKA_ZOOKEEPER_CONNECT=zk KAFKA_LOG_RETENTION_MS=1";
+    for (image, variables) in [(BITNAMI, older_names), (CONFLUENT, "KAFKA_CFG_LOG_RETENTION_MS=1")] {
+        let text = service(image, variables).env_file().expect("it is a container");
+        let node = open(&[("n.env", text.as_bytes())], &[]).expect("one node").remove(0);
+        assert_eq!(settings(&node), ["zookeeper.connect=zk"], "{text}");
+    }
+}
+
+#[test]
+fn change_replaces_every_variable_of_its_setting() {
+    let mut node = service(BITNAMI, "KAFKA_CFG_LOG_DIRS=/a KAFKA_LOGS_DIRS=/b KAFKA_ZOOKEEPER_CONNECT=other");
+    node.set("log.dirs", "/c", None);
+    node.remove("zookeeper.connect");
+    assert_eq!(written_variables(&node), env_file::parse("KAFKA_LOGS_DIRS=/c"));
+
+    let mut node = service(DEBEZIUM, "NODE_ID=2 KAFKA_ZOOKEEPER_CONNECT=zk");
+    node.remove("zookeeper.connect");
+    node.remove("broker.id");
+    node.set("node.id", "2", None);
+    node.set("process.roles", "broker", None);
+    node.set_cluster_id("id");
+    assert_eq!(written_variables(&node), env_file::parse("CLUSTER_ID=id\nNODE_ID=2\nNODE_ROLE=broker"));
+}
+
+#[test]
+fn derived_listeners_keep_their_ports_if_the_advertised_ones_change() {
+    let mut node = service(CONFLUENT, "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:1");
+    node.set("advertised.listeners", "PLAINTEXT://a:2", None);
+    assert_eq!(written_variables(&node)["KAFKA_LISTENERS"], "PLAINTEXT://0.0.0.0:1");
+}
+
+#[test]
+fn only_images_with_escapes_can_set_a_key_with_a_hyphen() {
+    let key = login_key("IN", "SCRAM-SHA-256");
+    assert_eq!(
+        [CONFLUENT, BITNAMI, DEBEZIUM].map(|image| service(image, "").can_set(&key)),
+        [true, false, false]
+    );
+    assert!(service(BITNAMI, "").can_set(&login_key("SASL_SSL", "PLAIN")));
 }

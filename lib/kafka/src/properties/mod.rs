@@ -9,14 +9,15 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use kr_text::env_file::{self, Variables};
+use kr_text::env_file::Variables;
 use kr_text::file::ReadError;
 use kr_text::properties;
 use kr_text::settings_file::SettingsFile;
 
 mod container;
 mod edit;
-mod image_variables;
+pub mod image_logins;
+pub mod image_variables;
 pub mod keys;
 mod node;
 
@@ -59,11 +60,8 @@ impl Properties {
     pub fn nodes_in(file: SettingsFile) -> Result<Vec<Self>, ReadError> {
         let name = file.path.display().to_string();
         if let Some(services) = file.services {
-            let nodes: Vec<Self> = services
-                .into_iter()
-                .filter(|service| container::is_kafka_node(&image_variables::in_general_form(service)))
-                .map(|service| Container::of_service(&name, service))
-                .collect();
+            let nodes: Vec<Self> =
+                services.into_iter().filter_map(|service| Container::read_service(&name, service)).collect();
             if nodes.is_empty() {
                 let why = "no service has KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES, with or without CFG_; \
                     for other images, use the server.properties in the container";
@@ -73,14 +71,20 @@ impl Properties {
         }
         let text = file.text()?;
         if container::is_env_file(&text) {
-            return Ok(vec![Container::settings(name, env_file::parse(&text), env_file::has_quotes(&text))]);
+            return Ok(vec![Container::read_env_file(name, &text)]);
         }
         Ok(vec![Self::of_file(file)?])
     }
 
-    /// Converts `KAFKA_*` variables to settings, as the images of Kafka do.
+    /// Converts variables to settings, as the image does whose spelling they have.
     pub fn of_variables(name: impl Into<String>, variables: Variables) -> Self {
-        Container::settings(name.into(), variables, false)
+        let vendor = image_variables::vendor_by_spelling(&variables);
+        Container::settings(name.into(), variables, vendor, false)
+    }
+
+    /// Converts `KAFKA_*` and `KAFKA_CFG_*` variables to settings, including those that the image of a vendor ignores.
+    pub fn from_any_spelling(name: impl Into<String>, variables: Variables) -> Self {
+        Container::settings(name.into(), variables, None, false)
     }
 
     /// Parses settings.

@@ -1,6 +1,8 @@
 //! Properties of a node according to its settings: role, id, listeners and their protocols (Kafka: `KafkaConfig`).
 
+use super::image_logins::BITNAMI_MECHANISMS;
 use super::{Properties, has_placeholder, keys};
+use crate::image::Vendor;
 use crate::listener::{Listener, SecurityProtocol};
 
 /// Setting that maps listener names to protocols.
@@ -54,9 +56,12 @@ impl Properties {
         if self.get(KEY).is_some() { self.listeners(KEY) } else { self.bound_listeners() }
     }
 
-    /// Returns the value of a key, or its default in Kafka 3.9.
+    /// Returns the value of a key, or its default in Kafka 3.9. Bitnami's image has its own default for SASL mechanisms.
     pub fn or_default(&self, key: &str) -> Option<&str> {
-        self.get(key).or_else(|| keys::find(keys::base_name(key))?.default)
+        self.get(key).or_else(|| match (keys::base_name(key), self.vendor()) {
+            ("sasl.enabled.mechanisms", Some(Vendor::Bitnami)) => Some(BITNAMI_MECHANISMS),
+            (name, _) => keys::find(name)?.default,
+        })
     }
 
     /// Returns the key that sets a setting for a listener: with the listener's prefix if the node has it.
