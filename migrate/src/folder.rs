@@ -107,8 +107,12 @@ pub fn changed_sources(sources: &[Properties], recorded: &Fingerprints, files: &
 
 /// Returns true if a service has a variable for a key, but its image ignores it. Older folders have it as a setting.
 fn is_ignored(node: &Properties, key: &str) -> bool {
-    let variable = format!("KAFKA_{}", key.replace('.', "_").to_uppercase());
-    node.get(key).is_none() && node.service().is_some_and(|service| service.variables.contains_key(&variable))
+    let name = key.replace('.', "_").to_uppercase();
+    let variables = ["KAFKA_", "KAFKA_CFG_"].map(|prefix| format!("{prefix}{name}"));
+    let has_variable = node
+        .service()
+        .is_some_and(|service| variables.iter().any(|name| service.variables.contains_key(name)));
+    node.get(key).is_none() && has_variable
 }
 
 /// Compares the files that the same sources give now with the fingerprints of the generated ones.

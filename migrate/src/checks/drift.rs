@@ -282,13 +282,18 @@ impl ReportedKeys {
 fn unverified_login(file: &Properties) -> Option<Symptom> {
     let mechanism = Some(file.inter_broker_mechanism()).filter(|name| !name.starts_with("SCRAM-"))?;
     missing_login(file, NodeListener::InterBroker)?;
+    if file.image_login(file.inter_broker_listener(), mechanism).is_some() {
+        return None;
+    }
     let symptom = Symptom::of(&file.name, format!("the {mechanism} login in the JAAS file"));
     Some(symptom.with_fix("make sure that your copy of the JAAS file is current"))
 }
 
 /// Returns true if the image of a container may have added a setting, or used its variable for itself.
 fn may_be_from_image(file: &Properties, key: &str) -> bool {
-    let is_set = file.entries().any(|(own, _)| canonical_key(own) == key);
+    // Listeners without a variable are only a guess, and the generated files leave them to the image.
+    let is_guess = key == "listeners" && file.is_left_to_image(key);
+    let is_set = !is_guess && file.entries().any(|(own, _)| canonical_key(own) == key);
     let is_access = [AUTHORIZER, SUPER_USERS, ALLOW_EVERYONE].contains(&key);
     file.variables().is_some() && !is_access && (!is_set || !keys::is_known(key))
 }

@@ -10,8 +10,8 @@ use kr_kafka::secrets::is_secret_config;
 use super::{Check, Facts, Input, Rule, registered, some};
 use crate::config::effective::{
     DynamicConfig, EffectiveConfig, ListenerEffect, NodeMode, Violation, broker_id, encoder_secrets,
-    ignored_reason, is_listener_setting, is_same, listener_changes, listener_violations, value_of,
-    violations,
+    guessed_violations, ignored_reason, is_listener_setting, is_same, listener_changes, listener_violations,
+    value_of, violations,
 };
 use crate::model::DEFAULT_ENTITY;
 use crate::source::names::Lookup;
@@ -323,7 +323,16 @@ fn invalid_files(facts: &Facts<'_>) -> Vec<Symptom> {
         let of_file = violations(node.file).into_iter().map(|violation| (violation, true));
         let of_listeners =
             listener_violations(node.at_start()).into_iter().map(|violation| (violation, is_complete));
+        let guessed = guessed_violations(node.file);
         for (violation, is_certain) in of_file.chain(of_listeners) {
+            if guessed.contains(&violation) {
+                let symptom =
+                    Symptom::of(&node.file.name, format!("{violation}, unless its image adds that"));
+                let fix = "give the container variables for its listeners and SASL mechanisms, with the values that it runs with";
+                found.push(symptom.at(Warning).with_fix(fix));
+                continue;
+            }
+
             let symptom = Symptom::of(&node.file.name, violation.to_string());
             // Images add settings of their own.
             found.push(if is_certain && node.file.variables().is_none() {

@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::jaas;
 use kr_kafka::java::url_decode;
+use kr_kafka::properties::image_logins::BITNAMI_PASSWORD;
 use kr_kafka::properties::{Properties, has_placeholder, login_key};
 use kr_kafka::scram::{Hash, ScramMechanism};
 
@@ -60,7 +61,35 @@ fn missing_logins(facts: &Facts<'_>) -> Vec<Symptom> {
         let is_new = NodeListener::Controller.on(node).1 != node.inter_broker_mechanism();
         Some(if is_new && facts.metadata_log.is_none() { symptom } else { symptom.at(Severity::Error) })
     };
-    nodes.filter_map(symptom).collect()
+    nodes.clone().filter_map(symptom).chain(doubtful_image_logins(nodes)).collect()
+}
+
+/// Warns of logins for the controller listener that an image builds with its public password, or that differ between nodes.
+fn doubtful_image_logins<'a>(nodes: impl Iterator<Item = &'a Properties>) -> Vec<Symptom> {
+    const FIX: &str = "give all brokers the same KAFKA_CONTROLLER_USER and KAFKA_CONTROLLER_PASSWORD, and generate the \
+        files again";
+    let mut first_login = None;
+    let mut found = Vec::new();
+    for node in nodes {
+        let (listener, mechanism) = NodeListener::Controller.on(node);
+        let Some(login) = used_image_login(node, listener, mechanism) else { continue };
+
+        let evidence = if *first_login.get_or_insert(login) != login {
+            "its image builds another login than on the other nodes"
+        } else if jaas::parse(login).is_ok_and(|entry| entry.option("password") == Some(BITNAMI_PASSWORD)) {
+            "has no login of its own, so its image builds one with a public password"
+        } else {
+            continue;
+        };
+        found.push(Symptom::of(&node.name, evidence).at(Severity::Warning).with_fix(FIX));
+    }
+    found
+}
+
+/// Returns the login of a node, if that is the one that its image builds.
+fn used_image_login<'a>(node: &'a Properties, listener: &str, mechanism: &str) -> Option<&'a str> {
+    let built = node.image_login(listener, mechanism)?;
+    node.get(&login_key(listener, mechanism)).filter(|login| *login == built)
 }
 
 fn wrong_passwords(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -74,7 +103,12 @@ fn wrong_passwords(facts: &Facts<'_>) -> Vec<Symptom> {
         let user = rejected
             .entry((mechanism, login))
             .or_insert_with(|| rejected_user(facts.model(), mechanism, login));
-        found.extend(user.iter().map(|user| Symptom::of(&node.name, format!("{mechanism} login of {user}"))));
+        let Some(user) = user else { continue };
+
+        let symptom = Symptom::of(&node.name, format!("{mechanism} login of {user}"));
+        // A mounted JAAS file may replace the login of the image.
+        let is_guess = used_image_login(node, node.inter_broker_listener(), mechanism).is_some();
+        found.push(if is_guess { symptom.at(Severity::Warning) } else { symptom });
     }
     found
 }

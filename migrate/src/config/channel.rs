@@ -104,9 +104,10 @@ impl Channel {
         }
 
         let has_copied_login = draft.get(&key).is_some();
+        let has_image_login = draft.properties.image_login(&self.name, mechanism).is_some();
         if replaces_scram && let Some(login) = Login::of(node) {
             login.write_plain(draft, &key, peers);
-        } else if replaces_scram || !has_copied_login {
+        } else if (replaces_scram || !has_copied_login) && !has_image_login {
             draft.require(
                 None,
                 format!("{key}, unless the node's JAAS file has a {mechanism} login in KafkaServer"),

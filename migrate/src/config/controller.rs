@@ -129,6 +129,10 @@ pub(super) fn derived(mut draft: Draft, voter: &Voter, cluster: &Cluster) -> Dra
     );
     draft.set("log.dirs", &directory, "the metadata log needs its own directory, ideally on its own disk");
     authorize(&mut draft);
+    // On the network of the host, these ports belong to the broker.
+    if broker.service().is_some_and(|service| service.fields["network_mode"] == "host") {
+        draft.properties.remove_monitoring_ports();
+    }
     draft
 }
 

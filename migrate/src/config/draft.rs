@@ -120,6 +120,15 @@ impl Draft {
         }
     }
 
+    /// Records the new settings for which the image of a container has no variable.
+    pub(super) fn require_unspellable_keys(&mut self) {
+        let set_keys = self.changes.iter().filter(|change| change.after.is_some()).map(|change| &change.key);
+        let keys: Vec<String> = set_keys.filter(|key| !self.properties.can_set(key)).cloned().collect();
+        for key in keys {
+            self.require(None, format!("{key}, for which the image has no variable"));
+        }
+    }
+
     /// Sets a key that has no value yet.
     pub(super) fn add(&mut self, key: &str, value: &str, why: &'static str) {
         if self.get(key).is_none() {

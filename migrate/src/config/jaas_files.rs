@@ -68,11 +68,16 @@ impl JaasFiles {
         Some((missing_login(node, listener)?, self.login(id, name, mechanism)?))
     }
 
-    /// Returns the settings of a node with the logins that it takes from its JAAS file to connect to other nodes.
+    /// Returns the settings of a node with the logins that it takes from its JAAS file, or else from its image, to
+    /// connect to other nodes.
     pub fn with_logins(&self, node: &Properties) -> Properties {
         let mut complete = node.clone();
         for listener in [NodeListener::InterBroker, NodeListener::Controller] {
-            if let Some((key, login)) = self.setting(node, node.node_id(), listener) {
+            let Some(key) = missing_login(node, listener) else { continue };
+            let (name, mechanism) = listener.on(node);
+            let login =
+                self.login(node.node_id(), name, mechanism).or_else(|| node.image_login(name, mechanism));
+            if let Some(login) = login {
                 complete.set(&key, &login, None);
             }
         }

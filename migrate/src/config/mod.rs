@@ -521,7 +521,15 @@ fn of_broker(given: &Properties, draft: Draft, id: i32, cluster: &Cluster, mask:
     [migrating, kraft, back]
 }
 
-fn finish(stage: Stage, is_controller: bool, id: i32, base: &Properties, draft: Draft, mask: &Mask) -> File {
+fn finish(
+    stage: Stage,
+    is_controller: bool,
+    id: i32,
+    base: &Properties,
+    mut draft: Draft,
+    mask: &Mask,
+) -> File {
+    draft.require_unspellable_keys();
     let path = path(stage, is_controller, id);
     let before = mask.text(base);
     let after = mask.text(&draft.properties);
@@ -592,5 +600,7 @@ fn version(brokers: &[&Properties], default: &str) -> Result<String, ConfigError
     }
 }
 
+#[cfg(test)]
+mod image_tests;
 #[cfg(test)]
 mod tests;

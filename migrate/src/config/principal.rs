@@ -179,7 +179,9 @@ impl<'a> NodeClient<'a> {
     fn login_name(&self) -> Result<String, String> {
         let (listener, mechanism) = self.listener.on(self.node);
         let key = login_key(listener, mechanism);
-        let text = self.node.get(&key).ok_or_else(|| format!("it has no {key}, and {NO_LOGIN}"))?;
+        let of_image = self.node.image_login(listener, mechanism);
+        let text = self.node.get(&key).or(of_image.as_deref());
+        let text = text.ok_or_else(|| format!("it has no {key}, and {NO_LOGIN}"))?;
         let unknown = || format!("{key} does not show the user");
         let login = jaas::parse(text).map_err(|_| unknown())?;
 

@@ -23,7 +23,7 @@ pub use dynamic::{DynamicConfig, ENCODER_SECRET, broker_id, encoder_secrets, ign
 pub use listeners::{
     ListenerChange, ListenerEffect, is_inactive_client_auth, is_listener_setting, listener_changes,
 };
-pub use startup::{listener_violations, violations};
+pub use startup::{guessed_violations, listener_violations, violations};
 
 /// Mode in which a node runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use kr_client::options::jaas;
+use kr_kafka::image::Vendor;
 use kr_kafka::listener::{Listener, SecurityProtocol};
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, login_key};
 
@@ -39,6 +40,22 @@ pub fn violations(node: &Properties) -> Vec<Violation> {
         found.extend(listener_roles(node));
     }
     found
+}
+
+/// Returns the violations of a node in a container that rest only on a guess about the defaults of its image.
+pub fn guessed_violations(node: &Properties) -> Vec<Violation> {
+    const MECHANISMS: &str = "sasl.enabled.mechanisms";
+    let mut at_best = node.clone();
+    if let Some(advertised) = node.get(ADVERTISED).filter(|_| node.is_left_to_image(LISTENERS)) {
+        at_best.set(LISTENERS, advertised, None);
+    }
+    // Confluent's image adds no mechanism.
+    if node.is_left_to_image(MECHANISMS) && node.vendor() != Some(Vendor::Confluent) {
+        at_best.set(MECHANISMS, node.inter_broker_mechanism(), None);
+    }
+
+    let certain = violations(&at_best);
+    violations(node).into_iter().filter(|violation| !certain.contains(violation)).collect()
 }
 
 fn values(node: &Properties) -> Vec<Violation> {
