@@ -1,16 +1,15 @@
-//! Reads the metadata log of a node without changing it: the metadata at its end, and the state of the quorum.
+//! State at the end of a node's metadata log: the metadata, and the voters of the quorum.
 //!
-//! A log ends at its first invalid batch, as after a node's own recovery.
+//! [`kr_log::metadata_dir`] reads the batches. A log ends at its first invalid one, as after a node's own recovery.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kr_log::layout::{self, FileKind, SnapshotFileState};
+use kr_log::layout;
+use kr_log::metadata_dir::{MetadataDir, MetadataDirError};
 use kr_metadata::Image;
 use kr_metadata::snapshot::Snapshot;
-use kr_wire::batch::{Batch, Batches};
-use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::metadata_records::MetadataRecord;
@@ -71,34 +70,33 @@ impl MetadataLog {
 
     /// Reads the directory of a metadata log: the latest snapshot, the batches after it, and the state of the quorum.
     fn read(dir: &Path) -> Result<Self, InterchangeError> {
-        let LogFiles { segments, latest_snapshot } = LogFiles::list(dir)?;
+        let files = MetadataDir::list(dir).map_err(read_error)?;
 
         let mut log = Self::default();
-        if let Some((end, epoch, path)) = latest_snapshot {
-            log.load_snapshot(&path)?;
-            log.end = end;
-            log.epoch = epoch;
+        // The snapshot at offset 0 has the bootstrap records, which the log repeats.
+        if let Some((file, path)) =
+            files.snapshot_up_to(None).filter(|(file, _)| file.end_offset > Offset::ZERO)
+        {
+            log.load_snapshot(path)?;
+            log.end = file.end_offset;
+            log.epoch = file.epoch;
         }
 
-        let mut segments_end = Offset::ZERO;
-        for (index, (_, path)) in segments.iter().enumerate() {
-            // A segment that has only records of the snapshot is listed, but not replayed.
-            let next_base = segments.get(index + 1).map(|(base, _)| *base);
-            if let Some(next_base) = next_base
-                && next_base <= log.end
-            {
-                let size = fs::metadata(path).map_err(InterchangeError::at("read", path))?.len();
-                log.segments.push((path.clone(), size));
-                segments_end = next_base;
-            } else if log.damaged.is_none() {
-                segments_end = log.replay_segment(path)?.unwrap_or(segments_end);
+        let read = files.read_from(log.end).map_err(read_error)?;
+        for batch in &read.batches {
+            for (offset, record) in (batch.base_offset.0..).zip(&batch.records) {
+                log.apply(record).map_err(|why| unreadable(dir, format!("record {offset}: {why}")))?;
             }
         }
-        // Segments that end before the snapshot would leave a gap in a copy.
-        if segments_end != log.end {
-            log.segments.clear();
-        }
+        read.control.iter().for_each(|record| log.apply_control(record));
 
+        if let Some(last) = read.last {
+            log.epoch = last.partition_leader_epoch.unwrap_or(log.epoch);
+            log.appended_ms = last.max_timestamp;
+        }
+        log.end = read.end;
+        log.segments = read.segments;
+        log.damaged = read.damage.map(|(path, _)| path);
         log.read_quorum_state(&dir.join(layout::QUORUM_STATE));
         Ok(log)
     }
@@ -113,49 +111,6 @@ impl MetadataLog {
             .map_err(|why| unreadable(path, why))?;
         snapshot.control.iter().for_each(|record| self.apply_control(record));
         self.appended_ms = snapshot.last_contained_ms;
-        Ok(())
-    }
-
-    /// Applies the new batches of a segment. Returns the end offset of its last valid batch.
-    fn replay_segment(&mut self, path: &Path) -> Result<Option<Offset>, InterchangeError> {
-        let bytes = fs::read(path).map_err(InterchangeError::at("read", path))?;
-        let mut valid = 0;
-        let mut end = None;
-        for batch in Batches::new(&bytes) {
-            let batch = batch.ok().filter(|batch| batch.verify_crc().is_ok());
-            let Some(batch) = batch.filter(|batch| batch.header.base_offset <= self.end) else {
-                // A crash can leave zeros at the end of a file.
-                self.damaged = bytes[valid..].iter().any(|byte| *byte != 0).then(|| path.to_owned());
-                break;
-            };
-            if batch.header.next_offset() > self.end {
-                self.replay_batch(&batch).map_err(|why| unreadable(path, why))?;
-            }
-            valid = batch.range().end;
-            end = Some(batch.header.next_offset());
-        }
-
-        if valid > 0 {
-            self.segments.push((path.to_owned(), valid as u64));
-        }
-        Ok(end)
-    }
-
-    fn replay_batch(&mut self, batch: &Batch<'_>) -> Result<(), String> {
-        let payload = batch.payload(Limit::default()).map_err(|error| error.to_string())?;
-        for record in payload.records() {
-            let record = record.map_err(|error| error.to_string())?;
-            let at = |error: &dyn std::fmt::Display| format!("record {}: {error}", record.offset);
-            if !batch.header.attributes.is_control() {
-                let decoded = MetadataRecord::decode(record.value.unwrap_or_default());
-                self.apply(&decoded.map_err(|error| at(&error))?.0).map_err(|error| at(&error))?;
-            } else if let Ok(control) = ControlRecord::decode(record.key, record.value) {
-                self.apply_control(&control);
-            }
-        }
-        self.end = batch.header.next_offset();
-        self.epoch = batch.header.partition_leader_epoch.unwrap_or(self.epoch);
-        self.appended_ms = batch.header.max_timestamp;
         Ok(())
     }
 
@@ -195,31 +150,14 @@ impl MetadataLog {
     }
 }
 
-/// Files in the directory of a metadata log.
-struct LogFiles {
-    /// Base offset and path of each segment, in order.
-    segments: Vec<(Offset, PathBuf)>,
-    /// End offset, epoch and path of the latest complete snapshot.
-    latest_snapshot: Option<(Offset, LeaderEpoch, PathBuf)>,
-}
-
-impl LogFiles {
-    fn list(dir: &Path) -> Result<Self, InterchangeError> {
-        let mut segments = Vec::new();
-        let mut snapshots = Vec::new();
-        for entry in fs::read_dir(dir).map_err(InterchangeError::at("read", dir))? {
-            let entry = entry.map_err(InterchangeError::at("read", dir))?;
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let segment = layout::parse_offset_file(&name);
-            let segment = segment.filter(|file| file.kind == FileKind::Log && file.leftover.is_none());
-            segments.extend(segment.map(|file| (file.offset, entry.path())));
-            // The snapshot at offset 0 has the bootstrap records, which the log repeats.
-            let snapshot = layout::parse_snapshot_file(&name)
-                .filter(|file| file.state == SnapshotFileState::Complete && file.end_offset > Offset::ZERO);
-            snapshots.extend(snapshot.map(|file| (file.end_offset, file.epoch, entry.path())));
+fn read_error(error: MetadataDirError) -> InterchangeError {
+    match error {
+        MetadataDirError::Read { path, source } => InterchangeError::at("read", &path)(source),
+        MetadataDirError::Batch { path, source, .. } => unreadable(&path, source),
+        MetadataDirError::Record { path, offset, source } => {
+            unreadable(&path, format!("record {offset}: {source}"))
         }
-        segments.sort();
-        Ok(Self { segments, latest_snapshot: snapshots.into_iter().max() })
+        MetadataDirError::Gap { ref path, .. } => unreadable(path, &error),
     }
 }
 

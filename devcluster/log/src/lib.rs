@@ -11,6 +11,7 @@ pub mod clean_shutdown;
 pub mod inspect;
 pub mod layout;
 pub mod meta_properties;
+pub mod metadata_dir;
 pub mod mutants;
 pub mod partition_metadata;
 pub mod testing;

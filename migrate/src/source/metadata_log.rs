@@ -1,34 +1,33 @@
-//! Metadata log on disk: the segments in a `__cluster_metadata-0` directory, or a single checkpoint.
+//! Content of a metadata log, from a `__cluster_metadata-0` directory, a single checkpoint, or the controllers.
 //!
-//! Each file is read as a whole, one at a time, and the checksum of every batch is verified. If the log starts with a
-//! snapshot, the result is the newest snapshot and the batches after it.
+//! [`kr_log::metadata_dir`] reads the batches. If the log starts with a snapshot, the result is the newest snapshot and
+//! the batches after it. A damaged log is an error, because its state could be that of an earlier phase.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use kr_client::admin::MetadataCopy;
+pub use kr_log::metadata_dir::MetadataBatch as LogBatch;
+use kr_log::metadata_dir::{MetadataBatches, MetadataDir, MetadataDirError};
 use kr_metadata::image::{Image, ReplayError};
 use kr_metadata::snapshot::{Snapshot, SnapshotError};
 use kr_text::file::ReadError;
-use kr_wire::batch::{BatchError, Batches};
-use kr_wire::compression::Limit;
+use kr_wire::batch::Batches;
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::metadata_records::MetadataRecord;
-use kr_wire::primitives::DecodeError;
 
-/// File name suffix of segments.
-const SEGMENT: &str = ".log";
-/// File name suffix of checkpoints.
-const CHECKPOINT: &str = ".checkpoint";
 /// Number of digits of an offset in a file name.
 const OFFSET_DIGITS: usize = 20;
 
 /// Reason why a metadata log cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum MetadataLogError {
-    /// A file or the directory cannot be read.
+    /// A checkpoint cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
+    /// The directory or a segment cannot be read, or is damaged.
+    #[error(transparent)]
+    Segments(#[from] MetadataDirError),
     /// The directory contains neither a segment nor a checkpoint.
     #[error("{} contains neither a metadata log nor a snapshot", path.display())]
     Nothing {
@@ -43,49 +42,6 @@ pub enum MetadataLogError {
         /// Cause of the error.
         source: SnapshotError,
     },
-    /// A batch is damaged.
-    #[error("cannot read the batch at byte {at} of {}", path.display())]
-    Batch {
-        /// Path of the file.
-        path: PathBuf,
-        /// Position of the batch in bytes.
-        at: usize,
-        /// Cause of the error.
-        source: BatchError,
-    },
-    /// A record is malformed.
-    #[error("cannot read the record at offset {offset} of {}", path.display())]
-    Record {
-        /// Path of the file.
-        path: PathBuf,
-        /// Offset of the record.
-        offset: Offset,
-        /// Cause of the error.
-        source: DecodeError,
-    },
-    /// Records between two files are missing.
-    #[error("the records from offset {end} to {start} are missing before {}", path.display())]
-    Gap {
-        /// End offset of the previous file.
-        end: Offset,
-        /// Start offset of this file.
-        start: Offset,
-        /// Path of the file after the gap.
-        path: PathBuf,
-    },
-}
-
-/// Batch of metadata records.
-#[derive(Clone, Debug, PartialEq)]
-pub struct LogBatch {
-    /// Offset of the first record.
-    pub base_offset: Offset,
-    /// Epoch of the leader that appended the batch.
-    pub epoch: Option<LeaderEpoch>,
-    /// Time at which the batch was appended, in milliseconds since 1970.
-    pub appended_ms: i64,
-    /// Records of the batch.
-    pub records: Vec<MetadataRecord>,
 }
 
 /// Content of a metadata log, without control records.
@@ -103,8 +59,8 @@ impl MetadataLog {
     /// Reads a directory with segments and checkpoints, or a single checkpoint file.
     ///
     /// # Errors
-    /// Returns an error if a file cannot be read or is damaged, or if records are missing between two files. An
-    /// incomplete last batch is not an error.
+    /// Returns an error if a file cannot be read or is damaged, or if records are missing between two files. Zeros or
+    /// an incomplete batch at the end are not an error.
     pub fn open(path: &Path) -> Result<Self, MetadataLogError> {
         Self::open_back_to(path, None)
     }
@@ -120,23 +76,17 @@ impl MetadataLog {
             let snapshot = Some((end, checkpoint(path)?));
             return Ok(Self { snapshot, batches: Vec::new(), end });
         }
-        let (segments, checkpoints) = files(path)?;
-        let mut log = Self::default();
-        if segments.is_empty() && checkpoints.is_empty() {
+
+        let dir = MetadataDir::list(path)?;
+        if dir.is_empty() {
             return Err(MetadataLogError::Nothing { path: path.to_owned() });
         }
-        let is_early = |end: Offset| offset.is_none_or(|offset| end <= offset);
-        let newest = checkpoints.iter().rposition(|(end, _)| is_early(*end));
-        let begins_at_zero = segments.first().is_some_and(|(start, _)| *start == Offset::ZERO);
-        let chosen = newest.or(if begins_at_zero { None } else { Some(0) });
-        if let Some((end, file)) = chosen.and_then(|index| checkpoints.get(index)) {
-            log.snapshot = Some((*end, checkpoint(file)?));
-            log.end = *end;
-        }
-        for (_, file) in &segments {
-            log.take(&read(file)?, file)?;
-        }
-        Ok(log)
+        let snapshot = match dir.snapshot_up_to(offset) {
+            Some((file, path)) => Some((file.end_offset, checkpoint(path)?)),
+            None => None,
+        };
+        let start = snapshot.as_ref().map_or(Offset::ZERO, |(end, _)| *end);
+        Self::undamaged(snapshot, dir.read_from(start)?)
     }
 
     /// Reads the batches that were appended after the offset `end` (exclusive), without a snapshot. `epoch` is the
@@ -150,18 +100,8 @@ impl MetadataLog {
         end: Offset,
         epoch: LeaderEpoch,
     ) -> Result<Option<Self>, MetadataLogError> {
-        let (mut segments, _) = files(path)?;
-        let first = segments.iter().rposition(|(start, _)| *start < end);
-        let Some(first) = first else { return Ok(None) };
-        let mut log = Self { end, ..Self::default() };
-        for (index, (_, file)) in segments.drain(first..).enumerate() {
-            let bytes = read(&file)?;
-            if index == 0 && !ends_at(&bytes, end, epoch) {
-                return Ok(None);
-            }
-            log.take(&bytes, &file)?;
-        }
-        Ok(Some(log))
+        let batches = MetadataDir::list(path)?.read_after(end, epoch)?;
+        batches.map(|batches| Self::undamaged(None, batches)).transpose()
     }
 
     /// Reads a copy of the log that was fetched from the controllers.
@@ -170,19 +110,31 @@ impl MetadataLog {
     /// Returns an error if the snapshot or a batch is damaged.
     pub fn of_copy(copy: &MetadataCopy) -> Result<Self, MetadataLogError> {
         let name = Path::new("the controllers' copy");
-        let mut log = Self::default();
+        let mut snapshot = None;
+        let mut start = Offset::ZERO;
         if let Some((id, bytes)) = &copy.snapshot {
-            let snapshot = Snapshot::read(bytes);
             let failed = |source| MetadataLogError::Checkpoint { path: name.to_owned(), source };
-            log.snapshot = Some((id.end_offset, snapshot.map_err(failed)?.records));
-            log.end = id.end_offset;
+            snapshot = Some((id.end_offset, Snapshot::read(bytes).map_err(failed)?.records));
+            start = id.end_offset;
         } else if let Some(first) = copy.batches.first().and_then(|batch| Batches::new(&batch.bytes).next()) {
-            log.end = first.map(|first| first.header.base_offset).unwrap_or_default();
+            start = first.map(|first| first.header.base_offset).unwrap_or_default();
         }
+
+        let mut batches = MetadataBatches::starting_at(start);
         for batch in &copy.batches {
-            log.take(&batch.bytes, name)?;
+            batches.append(&batch.bytes, name)?;
         }
-        Ok(log)
+        Self::undamaged(snapshot, batches)
+    }
+
+    fn undamaged(
+        snapshot: Option<(Offset, Vec<MetadataRecord>)>,
+        read: MetadataBatches,
+    ) -> Result<Self, MetadataLogError> {
+        match read.damage {
+            Some((_, damage)) => Err(damage.into()),
+            None => Ok(Self { snapshot, batches: read.batches, end: read.end }),
+        }
     }
 
     /// Returns the first offset whose state can be restored.
@@ -224,86 +176,13 @@ impl MetadataLog {
         });
         snapshot.chain(batches)
     }
-
-    /// Adds the batches of a segment. Batches that are already known are skipped.
-    fn take(&mut self, bytes: &[u8], path: &Path) -> Result<(), MetadataLogError> {
-        let mut batches = Batches::new(bytes);
-        loop {
-            let at = batches.position();
-            let Some(batch) = batches.next() else { return Ok(()) };
-            let broken = |source| MetadataLogError::Batch { path: path.to_owned(), at, source };
-            let batch = batch.map_err(broken)?;
-
-            let header = &batch.header;
-            if header.next_offset() <= self.end {
-                continue;
-            }
-            if header.base_offset > self.end {
-                let start = header.base_offset;
-                return Err(MetadataLogError::Gap { end: self.end, start, path: path.to_owned() });
-            }
-
-            batch.verify_crc().map_err(broken)?;
-            self.end = header.next_offset();
-            if header.attributes.is_control() {
-                continue;
-            }
-
-            let payload = batch.payload(Limit::default()).map_err(broken)?;
-            let mut records = Vec::new();
-            for record in payload.records() {
-                let record = record.map_err(broken)?;
-                let offset = record.offset;
-                let malformed = |source| MetadataLogError::Record { path: path.to_owned(), offset, source };
-                let value = record.value.unwrap_or_default();
-                records.push(MetadataRecord::decode(value).map_err(malformed)?.0);
-            }
-
-            self.batches.push(LogBatch {
-                base_offset: header.base_offset,
-                epoch: header.partition_leader_epoch,
-                appended_ms: header.max_timestamp,
-                records,
-            });
-        }
-    }
-}
-
-/// Files with the offsets in their names, in ascending order.
-type Files = Vec<(Offset, PathBuf)>;
-
-/// Returns the segments and the checkpoints in a directory.
-fn files(path: &Path) -> Result<(Files, Files), MetadataLogError> {
-    let failed = ReadError::at(path);
-    let mut segments = Vec::new();
-    let mut checkpoints = Vec::new();
-    for entry in fs::read_dir(path).map_err(&failed)? {
-        let file = entry.map_err(&failed)?.path();
-        let name = file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        match offset_of(&file) {
-            Some(offset) if name.ends_with(SEGMENT) => segments.push((offset, file)),
-            Some(offset) if name.ends_with(CHECKPOINT) => checkpoints.push((offset, file)),
-            _ => {}
-        }
-    }
-
-    segments.sort();
-    checkpoints.sort();
-    Ok((segments, checkpoints))
-}
-
-/// Returns true if a batch with this leader epoch ends at this offset.
-fn ends_at(bytes: &[u8], end: Offset, epoch: LeaderEpoch) -> bool {
-    let batches = Batches::new(bytes).map_while(Result::ok);
-    let mut ends = batches.map(|batch| (batch.header.next_offset(), batch.header.partition_leader_epoch));
-    ends.find(|(next, _)| *next >= end).is_some_and(|(next, found)| next == end && found == Some(epoch))
 }
 
 /// Maximum number of bytes that are read beyond the size that a file had at the start.
 const GROWTH_MAX_BYTES: u64 = 64 << 20;
 
 fn read(path: &Path) -> Result<Vec<u8>, ReadError> {
-    // A segment may grow while it is read, but a device never ends.
+    // A pipe has no size, and a device never ends.
     let bytes =
         fs::metadata(path).and_then(|file| kr_text::file::read_at_most(path, file.len() + GROWTH_MAX_BYTES));
     bytes.map_err(ReadError::at(path))
@@ -318,4 +197,69 @@ fn checkpoint(path: &Path) -> Result<Vec<MetadataRecord>, MetadataLogError> {
 fn offset_of(path: &Path) -> Option<Offset> {
     let digits = path.file_name()?.to_str()?.get(..OFFSET_DIGITS)?;
     digits.parse().ok().map(Offset)
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_log::layout::{self, FileKind};
+    use kr_wire::batch::BatchBuilder;
+    use kr_wire::metadata_records::BeginTransactionRecord;
+
+    use super::*;
+
+    /// Position of the second byte of a batch's length.
+    const IN_LENGTH: usize = 9;
+
+    fn batch(offset: i64) -> Vec<u8> {
+        let record = MetadataRecord::from(BeginTransactionRecord { name: None });
+        let mut batch = BatchBuilder::new(Offset(offset)).leader_epoch(LeaderEpoch(1));
+        batch.push(0, None, Some(&record.encode(0)), &[]);
+        batch.build().to_vec()
+    }
+
+    fn directory(segments: &[(i64, Vec<u8>)]) -> tempfile::TempDir {
+        let dir = tempfile::tempdir().unwrap();
+        for (base, bytes) in segments {
+            fs::write(dir.path().join(layout::offset_file(Offset(*base), FileKind::Log)), bytes).unwrap();
+        }
+        dir
+    }
+
+    fn end_with(tail: &[u8]) -> Result<Offset, MetadataLogError> {
+        Ok(MetadataLog::open(directory(&[(0, [&batch(0), tail].concat())]).path())?.end)
+    }
+
+    #[test]
+    fn log_ends_before_zeros_or_an_incomplete_batch() {
+        let next = batch(1);
+        for tail in [&[0; 4096], &[0; 5][..], &next[..20], &next[..next.len() - 3]] {
+            assert_eq!(end_with(tail).unwrap(), Offset(1));
+        }
+    }
+
+    #[test]
+    fn damage_is_an_error() {
+        let flipped = |position: usize| {
+            let mut bytes = batch(1);
+            bytes[position] ^= 1;
+            bytes
+        };
+        for tail in [
+            flipped(batch(1).len() - 2),
+            [flipped(IN_LENGTH), batch(2)].concat(),
+            [vec![0; 100], batch(1)].concat(),
+            batch(2),
+        ] {
+            assert!(matches!(end_with(&tail), Err(MetadataLogError::Segments(_))), "{tail:?}");
+        }
+    }
+
+    #[test]
+    fn log_continues_only_after_a_batch_of_the_same_epoch() {
+        let dir = directory(&[(0, [batch(0), vec![0; 100]].concat()), (1, batch(1))]);
+        let end_after = |epoch| {
+            MetadataLog::open_after(dir.path(), Offset(1), LeaderEpoch(epoch)).unwrap().map(|log| log.end)
+        };
+        assert_eq!([1, 2].map(end_after), [Some(Offset(2)), None]);
+    }
 }
