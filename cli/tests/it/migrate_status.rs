@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kr_test_support::fake::FakeCluster;
-use kr_wire::messages::DescribeQuorumResponse;
-use serde_json::Value;
+use kr_wire::messages::{DescribeClusterResponse, DescribeQuorumResponse, MetadataResponse};
+use serde_json::{Value, json};
 
 use super::acls::respond;
 use super::{Ran, Setting, kr, run_in};
@@ -162,6 +162,32 @@ fn refused_request_is_not_reported_as_a_missing_leader() {
     let ran = kr(&["migrate", "status", "--controllers", &cluster.bootstrap()[0]]);
     assert!(ran.code == 3 && ran.stdout.contains("M13: the controllers refused"), "{}", ran.page());
     assert!(!ran.page().contains("no leader"), "{}", ran.page());
+}
+
+#[test]
+fn registered_broker_that_lists_no_broker_is_an_alarm() {
+    let cluster = FakeCluster::start(1);
+    cluster.state().use_zookeeper();
+    let address = &cluster.bootstrap()[0];
+    let broker = json!({"version": 4, "jmx_port": -1, "endpoints": [format!("PLAINTEXT://{address}")]});
+    let tree = json!({
+        "/controller": {"data": r#"{"version":1,"brokerid":1}"#, "stat": {"ephemeralOwner": 1}},
+        "/brokers/ids/1": {"data": broker.to_string(), "stat": {"ephemeralOwner": 1}},
+    });
+    let dump = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&dump, tree.to_string()).unwrap();
+    let status = || kr(&["migrate", "status", "-b", address, "--zk-dump", dump.path().to_str().unwrap()]);
+
+    let healthy = status();
+    assert!(healthy.stdout.contains("A zookeeper") && !healthy.stdout.contains("M14"), "{}", healthy.page());
+
+    cluster.script(|seen, _| match seen.header.api_key {
+        3 => Some(respond(seen, MetadataResponse::default().into())),
+        60 => Some(respond(seen, DescribeClusterResponse::default().into())),
+        _ => None,
+    });
+    let ran = status();
+    assert!(ran.code == 3 && ran.stdout.contains("ALARM M14: brokers 1 are registered"), "{}", ran.page());
 }
 
 #[test]

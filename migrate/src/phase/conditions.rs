@@ -8,10 +8,10 @@ use serde::Serialize;
 
 use super::detect::{controllers, in_service, in_zookeeper_mode, silent_brokers};
 use super::progress_checks::{
-    ALARM, BROKER_DOWN, DUAL_WRITE_BEHIND, NO_QUORUM, OPEN_FINDINGS, REFUSED, SIDES_DIFFER, SILENT_BROKERS,
-    WRONG_PHASE,
+    ALARM, BROKER_DOWN, DUAL_WRITE_BEHIND, NO_METADATA, NO_QUORUM, OPEN_FINDINGS, REFUSED, SIDES_DIFFER,
+    SILENT_BROKERS, WRONG_PHASE,
 };
-use super::{Assessment, Facts, Goal, Request, Subject, Urgency, list, wait};
+use super::{Assessment, Facts, Goal, Request, Subject, Urgency, list, outage, wait};
 use crate::checks::{Input, MAX_IDLE_MS, NOT_COMPARED, closes_gate};
 use crate::source::kafka::Mode;
 use crate::source::log_facts::Migration;
@@ -56,9 +56,11 @@ pub(super) struct Situation<'a> {
 }
 
 impl Situation<'_> {
-    /// Returns true if the node to change is down. A broker that only `kr` cannot reach still serves its clients.
+    /// Returns true if the node to change is down, or runs without metadata. A broker that only `kr` cannot reach still
+    /// serves its clients.
     pub(super) fn is_down(&self) -> bool {
         match &self.request.subject {
+            Some(Subject::Broker(id)) if outage::out_of_service(self.facts).contains(id) => true,
             Some(node) if node.is_running(self.facts) => false,
             Some(Subject::Broker(id)) => {
                 self.facts.zookeeper.is_some() && !in_service(self.facts).contains(id)
@@ -66,6 +68,14 @@ impl Situation<'_> {
             Some(node @ Subject::Controller { .. }) => node.node(self.facts).is_some(),
             _ => false,
         }
+    }
+
+    /// Returns true if brokers serve no metadata, and the change stops no broker that does. Such a change must not wait
+    /// for a healthy cluster, because it may be the only way to get one.
+    fn is_way_out(&self) -> bool {
+        let is_broker = matches!(self.request.subject, Some(Subject::Broker(_)));
+        let is_harmless = self.request.goal == Goal::Handover || is_broker && self.is_down();
+        is_harmless && !outage::out_of_service(self.facts).is_empty()
     }
 
     /// Returns true if a rollback continues without this node.
@@ -85,6 +95,7 @@ impl Situation<'_> {
         let is_broker = matches!(self.request.subject, Some(Subject::Broker(_)));
         // The conditions on brokers and partitions report whether other brokers are down, too.
         is_broker && self.is_down() && ["T04", "T08", "Q13", BROKER_DOWN.id].contains(&check)
+            || self.is_way_out() && check == NO_METADATA.id
             || self.request.goal == Goal::Controllers && [NO_QUORUM.id, REFUSED.id].contains(&check)
             || self.request.is_unsafe && ["O12", "Q12", "Q13", DUAL_WRITE_BEHIND.id].contains(&check)
     }
@@ -123,14 +134,35 @@ impl Situation<'_> {
         is_alone && self.is_down() && in_service(self.facts).is_empty()
     }
 
+    /// Returns a failed condition if registered brokers serve no metadata, unless the change is the way out.
+    fn metadata_is_served(&self) -> Option<Condition> {
+        const WHAT: &str = "every registered broker serves metadata";
+        let mut out = outage::unresponsive(self.facts, self.assessment.phase);
+        out.retain(|id| !self.is_excused(*id));
+        if !self.is_way_out() {
+            out.extend(outage::out_of_service(self.facts));
+        }
+
+        let seen = format!("{} do not: `kr migrate status` shows the way out", list(&out));
+        (!out.is_empty()).then(|| Condition::new(NO_METADATA.id, WHAT, Some(false), seen))
+    }
+
     /// A stalled broker stays registered and in the ISR for a while, so each one must answer.
     pub(super) fn brokers_answer(&self) -> Condition {
+        if let Some(outage) = self.metadata_is_served() {
+            return outage;
+        }
+
         let condition =
             |holds, seen: String| Condition::new(SILENT_BROKERS.id, "every broker answers", holds, seen);
         let brokers = || self.facts.nodes.iter().filter(|node| !node.is_controller);
         let answering = list(brokers().filter(|node| node.seen.is_ok()).map(super::Node::name));
         let silent = list(self.silent_brokers());
+        let starting = list(brokers().filter(|node| node.lacks_metadata()).map(super::Node::name));
         match (answering.is_empty(), silent.is_empty()) {
+            _ if !starting.is_empty() && !self.is_way_out() => {
+                condition(Some(false), format!("no metadata yet from {starting}"))
+            }
             _ if self.is_only_broker() => condition(Some(true), "there is no other broker".to_owned()),
             _ if brokers().next().is_none() => {
                 condition(None, "needs the brokers: use -b HOST:PORT".to_owned())
@@ -330,8 +362,14 @@ impl Situation<'_> {
         if self.is_only_broker() {
             return Condition::new("T08", WHAT, Some(true), "there is no other broker");
         }
+        if self.is_way_out() {
+            return Condition::new("T08", WHAT, Some(true), "not required while brokers serve no metadata");
+        }
         let Some(health) = &self.facts.health else {
-            return Condition::new("T08", WHAT, None, "needs the brokers: use -b HOST:PORT");
+            let is_asked = self.facts.nodes.iter().any(super::Node::lacks_metadata);
+            let seen =
+                if is_asked { "no broker has metadata" } else { "needs the brokers: use -b HOST:PORT" };
+            return Condition::new("T08", WHAT, None, seen);
         };
 
         let findings = self.facts.verdict.iter().flat_map(|verdict| &verdict.findings);

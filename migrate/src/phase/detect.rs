@@ -138,10 +138,14 @@ fn controllers_wait(facts: &Facts) -> bool {
     if nodes(facts, Mode::Controller).next().is_some() {
         return true;
     }
+    // Waiting controllers create the node but do not update it. It stays while they restart.
+    if facts.log.is_none() {
+        return migration_offset(facts).is_some_and(|offset| offset <= 0);
+    }
+
     let was_asked = facts.nodes.iter().any(|node| node.is_controller);
     let is_pre = facts.log.as_ref().is_some_and(|log| log.committed() == Some(Migration::Pre));
-    // Waiting controllers create the node but do not update it.
-    !was_asked && (is_pre || facts.log.is_none() && migration_offset(facts).is_some_and(|offset| offset <= 0))
+    !was_asked && is_pre
 }
 
 fn before_copy(facts: &Facts) -> Phase {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::java;
+use kr_kafka::listener::split_name;
 use kr_maps::CollectMap;
 
 use crate::checks::Verdict;
@@ -30,6 +31,8 @@ pub struct Facts {
     pub health: Option<Health>,
     /// Result of `kr migrate verify`: true if all sides are equal, and a summary. `None` if it did not run.
     pub comparison: Option<(bool, String)>,
+    /// Time for which each address of a node has not answered in successive polls, in milliseconds.
+    pub silent_ms: BTreeMap<String, i64>,
     /// Current time in milliseconds since 1970.
     pub now_ms: i64,
 }
@@ -45,6 +48,8 @@ pub struct ZooKeeper {
     pub migration: Option<Read<MigrationNode>>,
     /// `/brokers/ids`: when each registered, milliseconds since 1970.
     pub brokers: BTreeMap<i32, i64>,
+    /// `/brokers/ids`: the advertised listeners of each, as `NAME://host:port`.
+    pub endpoints: BTreeMap<i32, Vec<String>>,
     /// Names in `/brokers/ids` of nodes that belong to no running broker.
     pub leftover_brokers: Vec<String>,
     /// Brokers that replicas are assigned to, apart from deleted topics; `None` when topics were not read.
@@ -68,7 +73,11 @@ impl ZooKeeper {
             path.starts_with("/brokers/topics/") && path.contains("/partitions/") && path.ends_with("/state")
         };
         let states = tree.walk().filter(|(path, _)| is_state(path));
+        let readable = model.brokers.iter().filter_map(|(name, node)| Some((name, node.as_ref().ok()?)));
+        let endpoints =
+            readable.filter_map(|(name, node)| Some((java::parse_int(name)?, node.endpoints.clone())));
         Self {
+            endpoints: endpoints.collect_map(),
             isr_changed_ms: states.map(|(_, node)| node.stat.mtime_ms).max(),
             controller: model.controller.clone(),
             controller_epoch: model.controller_epoch.clone().and_then(Result::ok),
@@ -79,6 +88,32 @@ impl ZooKeeper {
             topics_without_id: nameless.map(|(name, _)| name.clone()).collect(),
             is_copy: false,
         }
+    }
+
+    /// Returns the broker that advertises this `HOST:PORT`, and the name of that listener.
+    pub(super) fn broker_at(&self, address: &str) -> Option<(i32, &str)> {
+        self.listeners().find(|(_, (_, own))| *own == address).map(|(id, (name, _))| (id, name))
+    }
+
+    /// Returns the ids and addresses that the broker at this address would list if it had metadata. Empty if it is
+    /// unknown which broker that is.
+    pub fn brokers_beside(&self, address: &str) -> Vec<(i32, String)> {
+        match self.broker_at(address) {
+            Some((_, listener)) => {
+                let same = self.listeners().filter(|(_, (name, _))| *name == listener);
+                same.map(|(id, (_, address))| (id, address.to_owned())).collect()
+            }
+            None if self.brokers.len() == 1 => {
+                self.brokers.keys().map(|id| (*id, address.to_owned())).collect()
+            }
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the id of the broker, the name and the address of every advertised listener.
+    fn listeners(&self) -> impl Iterator<Item = (i32, (&str, &str))> {
+        let all = self.endpoints.iter().flat_map(|(id, own)| own.iter().map(|endpoint| (*id, endpoint)));
+        all.filter_map(|(id, endpoint)| Some((id, split_name(endpoint)?)))
     }
 
     /// The controller, if it can be read.
@@ -121,6 +156,11 @@ impl Node {
     /// Returns true if it answers, or refuses to.
     pub fn is_running(&self) -> bool {
         self.seen.is_ok() || self.is_refusing
+    }
+
+    /// Returns true if it answers, but lists no broker.
+    pub fn lacks_metadata(&self) -> bool {
+        self.seen.as_ref().is_ok_and(|seen| seen.lacks_metadata)
     }
 
     /// Its id, or its address.

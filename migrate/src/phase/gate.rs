@@ -6,7 +6,7 @@
 use kr_kafka::finding::Severity;
 
 use super::conditions::{Condition, Situation};
-use super::progress_checks::{ALARM, OPEN_FINDINGS, WRONG_PHASE};
+use super::progress_checks::{ALARM, NO_METADATA, OPEN_FINDINGS, WRONG_PHASE};
 use super::{Assessment, Facts, Subject, rollback};
 use crate::source::kafka::Mode;
 use crate::timeline::{Phase, Step};
@@ -210,10 +210,11 @@ pub fn gate(facts: &Facts, assessment: &Assessment, request: &Request) -> Decisi
     }
     let failed = || conditions.iter().filter(|condition| condition.holds != Some(true));
     let is_wrong_phase = failed().any(|failed| (failed.check, failed.holds) == (WRONG_PHASE.id, Some(false)));
+    let is_outage = failed().any(|failed| failed.check == NO_METADATA.id);
     let answer = match failed().next() {
         None if is_done => Answer::Done,
         None => Answer::Go,
-        Some(_) if is_wrong_phase => Answer::Refuse,
+        Some(_) if is_wrong_phase || is_outage => Answer::Refuse,
         Some(_) if failed().all(|failed| [OPEN_FINDINGS.id, ALARM.id].contains(&failed.check)) => {
             Answer::Refuse
         }

@@ -15,6 +15,7 @@ mod detect;
 mod events;
 mod facts;
 mod gate;
+mod outage;
 mod progress_checks;
 mod rollback;
 mod subject;
@@ -32,6 +33,7 @@ pub use detect::DualWrite;
 pub use events::{MigrationEvent, events};
 pub use facts::{Facts, Health, Node, Quorum, ZooKeeper};
 pub use gate::{Answer, Decision, Goal, IMPOSSIBLE_AFTERWARDS, Request, gate};
+pub use outage::is_silence_undecided;
 pub use progress_checks::{PROGRESS_CHECKS, ProgressCheck, ProgressRule};
 pub use subject::Subject;
 pub use trouble::{Trouble, Urgency};
@@ -48,7 +50,8 @@ pub struct Assessment {
     pub brokers_to_come: BTreeSet<i32>,
     /// Next step, as a sentence.
     pub next: String,
-    /// Step that the operator can take now; `None` if there is a problem, or something to wait for.
+    /// Step that the operator can take now; `None` if there is something to wait for, or a problem that no step
+    /// solves.
     pub next_goal: Option<Goal>,
     /// The dual write, once it has begun.
     pub dual_write: Option<DualWrite>,
@@ -72,12 +75,38 @@ pub fn assess(facts: &Facts) -> Assessment {
         troubles: Vec::new(),
     };
     assessment.troubles = trouble::all(facts, &assessment);
-    if let Some(obstacle) = obstacle(facts, &assessment) {
+    if let Some((goal, advice)) = way_out(facts, &assessment) {
+        assessment.next_goal = Some(goal);
+        assessment.next = advice;
+    } else if let Some(obstacle) = obstacle(facts, &assessment) {
         obstacle.clone_into(&mut assessment.next);
     } else if assessment.troubles.iter().all(|trouble| trouble.urgency == Urgency::Notice) {
         assessment.next_goal = next_goal(facts, &assessment);
     }
     assessment
+}
+
+/// Returns the step that ends an outage with its description, unless another problem comes first.
+fn way_out(facts: &Facts, assessment: &Assessment) -> Option<(Goal, String)> {
+    let goal = outage::way_out(facts, assessment.phase)?;
+    let is_other_problem =
+        |trouble: &Trouble| !trouble.is_outage() && (trouble.urgency != Urgency::Notice || is_away(trouble));
+    if assessment.troubles.iter().any(is_other_problem) {
+        return None;
+    }
+
+    let advice = match goal {
+        Goal::DualWrite => {
+            format!("restart these brokers in KRaft mode now: {}", list(outage::out_of_service(facts)))
+        }
+        _ => "roll back now".to_owned(),
+    };
+    Some((goal, advice))
+}
+
+/// Returns true if the problem is about brokers that do not run.
+fn is_away(trouble: &Trouble) -> bool {
+    trouble.is_broker_down() || trouble.check == "T04" && trouble.urgency == Urgency::Notice
 }
 
 fn next_goal(facts: &Facts, assessment: &Assessment) -> Option<Goal> {
@@ -100,10 +129,9 @@ fn next_goal(facts: &Facts, assessment: &Assessment) -> Option<Goal> {
 /// Returns the advice that replaces the next step while that step would be dangerous or useless.
 fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
     let has = |urgency| assessment.troubles.iter().any(|trouble| trouble.urgency == urgency);
-    let is_absent = |trouble: &Trouble| trouble.check == "T04" && trouble.urgency == Urgency::Notice;
     let is_migrating = assessment.phase.is_some_and(|phase| phase != Phase::ZooKeeper);
-    let has_controllers = is_migrating
-        || assessment.troubles.iter().any(|trouble| trouble.check == progress_checks::NO_QUORUM.id);
+    let is_leaderless =
+        assessment.troubles.iter().any(|trouble| trouble.check == progress_checks::NO_QUORUM.id);
     let is_silent = |is_controller| {
         facts.nodes.iter().any(|node| node.is_controller == is_controller && node.seen.is_err())
     };
@@ -111,13 +139,13 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
         _ if has(Urgency::Alarm) => "solve the alarm first",
         Some(Phase::Final) => return None,
         _ if facts.outage.is_some() => "wait until ZooKeeper answers",
-        _ if is_silent(false)
-            || assessment.troubles.iter().any(|one| one.is_broker_down() || is_absent(one)) =>
-        {
+        _ if is_silent(false) || assessment.troubles.iter().any(|one| is_away(one) || one.is_outage()) => {
             "wait until all brokers are back in service"
         }
-        _ if has_controllers && has(Urgency::Stuck) => "solve the problems below first",
-        _ if is_migrating && is_silent(true) => "wait until all controllers are back in service",
+        _ if is_migrating && has(Urgency::Stuck) => "solve the problems below first",
+        _ if is_migrating && (is_silent(true) || is_leaderless) => {
+            "wait until all controllers are back in service"
+        }
         _ => return None,
     })
 }

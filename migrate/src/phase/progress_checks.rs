@@ -102,9 +102,16 @@ pub(super) const REFUSED: ProgressCheck = check(
     "the controllers refused a request of kr, so their state is unknown",
     "use --controller-config with a principal that is in the super.users of the controllers",
 );
+pub(super) const NO_METADATA: ProgressCheck = check(
+    "M14",
+    Step::Controllers,
+    "brokers are registered, but serve no metadata",
+    "let the controller reach the address that they advertise for inter.broker.listener.name, or change that address and \
+    restart them; the log of the controller shows its failed connections",
+);
 
 /// All checks of a running migration, by number.
-pub const PROGRESS_CHECKS: [ProgressCheck; 13] = [
+pub const PROGRESS_CHECKS: [ProgressCheck; 14] = [
     WRONG_PHASE,
     OPEN_FINDINGS,
     ALARM,
@@ -118,4 +125,5 @@ pub const PROGRESS_CHECKS: [ProgressCheck; 13] = [
     SILENT_BROKERS,
     TWO_CONTROLLERS,
     REFUSED,
+    NO_METADATA,
 ];

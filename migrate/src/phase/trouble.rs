@@ -10,9 +10,10 @@ use serde::Serialize;
 
 use super::detect::{controllers, has_two_controllers, in_zookeeper_mode};
 use super::progress_checks::{
-    BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_QUORUM, NOT_REGISTERED, ProgressCheck,
+    BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_METADATA, NO_QUORUM, NOT_REGISTERED,
+    ProgressCheck,
 };
-use super::{Assessment, Facts, ZooKeeper, list, wrong_steps};
+use super::{Assessment, Facts, ZooKeeper, list, outage, wrong_steps};
 use crate::checks::{ABOUT_RELEASE, Finding, MAX_IDLE_MS, Mark};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::Migration;
@@ -23,6 +24,9 @@ const STUCK_AFTER_MS: i64 = 90_000;
 
 /// Time that a planned restart of a broker may take.
 const RESTART_MS: i64 = 300_000;
+
+/// Time that a node needs to go into service, apart from the recovery of a broker's logs.
+pub(super) const START_MS: i64 = 60_000;
 
 /// Checks whose blockers keep the controllers from writing to ZooKeeper.
 const STOP_DUAL_WRITE: [&str; 3] = ["C01", "C16", "S03"];
@@ -84,6 +88,11 @@ impl Trouble {
     pub fn is_broker_down(&self) -> bool {
         self.check == BROKER_DOWN.id
     }
+
+    /// Returns true if brokers are registered but serve no metadata.
+    pub fn is_outage(&self) -> bool {
+        self.check == NO_METADATA.id
+    }
 }
 
 type Rule = fn(&Facts, &Assessment) -> Option<Trouble>;
@@ -98,6 +107,8 @@ const RULES: &[Rule] = &[
     cut_off,
     no_controller,
     leaderless,
+    outage::no_metadata,
+    outage::no_answer,
     zookeeper_unreachable,
     flag_missing,
     dual_write_stalled,
@@ -250,13 +261,13 @@ fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let is_silent = controllers.all(|node| node.seen.is_err());
 
     let (urgency, what, remedy) = match assessment.phase? {
+        Phase::ZooKeeper => return None,
         // Controllers create /migration when they start, even if they never elect a leader.
-        Phase::ZooKeeper if facts.zookeeper.as_ref()?.migration()?.metadata_offset <= 0 => (
+        Phase::Controllers if is_silent => (
             Urgency::Stuck,
-            "controllers were started, but none of them answers; a broker still controls the cluster",
+            "controllers were started, but there is no active controller; a broker still controls the cluster",
             "read their logs; to begin again with other files, run the steps 2 and 3 of the rollback first",
         ),
-        Phase::ZooKeeper => return None,
         Phase::Controllers | Phase::Brokers => (
             Urgency::Stuck,
             "the KRaft controllers have no leader: the copy cannot start; a broker still controls the cluster",
@@ -274,7 +285,20 @@ fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
             "start a majority of the controllers before you restart anything else",
         ),
     };
+    let urgency = if may_controller_be_restarting(facts, assessment) { Urgency::Notice } else { urgency };
     Some(Trouble::new(urgency, NO_QUORUM.id, what, remedy))
+}
+
+/// Returns true if there is only one controller, and nothing shows that it is away for longer than a restart takes.
+fn may_controller_be_restarting(facts: &Facts, assessment: &Assessment) -> bool {
+    let mut controllers = facts.nodes.iter().filter(|node| node.is_controller);
+    let (Some(only), None) = (controllers.next(), controllers.next()) else { return false };
+    let is_leaderless = facts.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none());
+
+    // During dual write, the active controller updates /migration twice per second.
+    let idle_ms = assessment.dual_write.map(|dual| dual.idle_ms);
+    let away_ms = facts.silent_ms.get(&only.address).copied().max(idle_ms);
+    is_leaderless && away_ms.is_some_and(|away_ms| away_ms <= START_MS)
 }
 
 /// Returns true if all brokers that answer run in ZooKeeper mode, and all that hold replicas are in ZooKeeper.
@@ -329,6 +353,10 @@ fn flag_missing(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
 }
 
 fn dual_write_stalled(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
+    if may_controller_be_restarting(facts, assessment) {
+        return None;
+    }
+
     let dual = assessment
         .dual_write
         .filter(|dual| dual.idle_ms > MAX_IDLE_MS && dual.behind != Some(0) && dual.offset > 0)?;
@@ -394,23 +422,33 @@ fn aborted(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
 }
 
 /// The driver waits for every broker in an assignment, even a decommissioned one. An absent broker may be restarting,
-/// so the migration is only stuck once it has been away for longer than a restart takes. Its departure changed the ISRs.
+/// so the migration is only stuck once it has been away for longer than a restart takes.
 fn absent_brokers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let zookeeper = facts.zookeeper.as_ref()?;
     let is_waiting = matches!(assessment.phase, Some(Phase::Controllers | Phase::Brokers))
-        // Upgrades and the last step of a rollback restart brokers in phase A.
-        || assessment.phase == Some(Phase::ZooKeeper) && !zookeeper.is_copy;
+        // Upgrades and the last step of a rollback restart brokers in phase A. Without any broker, the phase is unknown.
+        || assessment.phase == Some(Phase::ZooKeeper) && !zookeeper.is_copy
+        || assessment.phase.is_none() && zookeeper.controller.is_none() && !zookeeper.is_copy;
     let is_gone = |id: &&i32| !zookeeper.brokers.contains_key(id);
     let gone: Vec<&i32> = zookeeper.assigned.as_ref()?.iter().filter(is_gone).collect();
     if !is_waiting || gone.is_empty() {
         return None;
     }
-    let is_long = zookeeper.isr_changed_ms.is_some_and(|changed_ms| facts.now_ms - changed_ms > RESTART_MS);
+
+    let is_long = last_departure_ms(facts).is_some_and(|since_ms| facts.now_ms - since_ms > RESTART_MS);
     let urgency = if is_long { Urgency::Stuck } else { Urgency::Notice };
-    let effect = if assessment.phase == Some(Phase::ZooKeeper) { "" } else { ": the copy waits for them" };
+    let has_begun = matches!(assessment.phase, Some(Phase::Controllers | Phase::Brokers));
+    let effect = if has_begun { ": the copy waits for them" } else { "" };
     let what = format!("brokers {} hold replicas and are not running{effect}", list(gone));
     let remedy = "unless they are restarting, start them, or move their replicas with `kr reassign`";
     Some(Trouble::new(urgency, "T04", what, remedy))
+}
+
+/// Returns the latest time at which a broker can have left, because the controller then changed the ISRs. Unknown if no
+/// controller was left to do that.
+fn last_departure_ms(facts: &Facts) -> Option<i64> {
+    let zookeeper = facts.zookeeper.as_ref()?;
+    zookeeper.controller.as_ref().and(zookeeper.isr_changed_ms)
 }
 
 /// Detects brokers that have run with the flag for a while but are not registered with the controllers.
@@ -493,7 +531,7 @@ fn brokers_down(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     // A broker without replicas may have been decommissioned, so it raises no alarm.
     let is_alarm = |broker: &StoppedBroker| {
         let may_have_replicas = assigned.is_none_or(|assigned| assigned.contains(&broker.id));
-        may_have_replicas && facts.now_ms - broker.since_ms > MAX_IDLE_MS
+        may_have_replicas && broker.since_ms.is_some_and(|since_ms| facts.now_ms - since_ms > RESTART_MS)
     };
     let urgency =
         if phase != Phase::Final && down.iter().any(is_alarm) { Urgency::Alarm } else { Urgency::Notice };
@@ -504,8 +542,8 @@ fn brokers_down(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
 
 struct StoppedBroker {
     id: i32,
-    /// Time at which it was fenced, or 0 if that is unknown.
-    since_ms: i64,
+    /// Time at which it left, if that is known.
+    since_ms: Option<i64>,
 }
 
 /// Returns the brokers that neither answer nor are registered in ZooKeeper, among those that the metadata log shows as
@@ -520,11 +558,12 @@ fn stopped_brokers(facts: &Facts, phase: Phase) -> Vec<StoppedBroker> {
     let mut stopped: Vec<StoppedBroker> = match &facts.log {
         Some(log) => {
             let fenced = log.brokers.iter().filter(|(_, broker)| broker.is_fenced && !broker.is_starting());
-            fenced.map(|(id, broker)| StoppedBroker { id: *id, since_ms: broker.since_ms }).collect()
+            fenced.map(|(id, broker)| StoppedBroker { id: *id, since_ms: Some(broker.since_ms) }).collect()
         }
         None if has_responses && matches!(phase, Phase::Hybrid | Phase::DualWrite) => {
             let assigned = zookeeper.and_then(|zookeeper| zookeeper.assigned.as_ref());
-            assigned.into_iter().flatten().map(|id| StoppedBroker { id: *id, since_ms: 0 }).collect()
+            let since_ms = last_departure_ms(facts);
+            assigned.into_iter().flatten().map(|id| StoppedBroker { id: *id, since_ms }).collect()
         }
         // Before the copy, ZooKeeper lists all running brokers, and `absent_brokers` reports the others.
         None => Vec::new(),

@@ -14,6 +14,11 @@ pub fn unmet_condition(wanted: Phase, facts: &Facts) -> Option<String> {
         return Some(outage.clone());
     }
 
+    let starting = list(facts.nodes.iter().filter(|node| node.lacks_metadata()).map(Node::name));
+    if !starting.is_empty() {
+        return Some(format!("brokers {starting} serve no metadata"));
+    }
+
     // At startup, controllers create `/migration` in the chroot of their own `zookeeper.connect`.
     let is_elsewhere = facts.zookeeper.as_ref().is_some_and(|zookeeper| zookeeper.migration.is_none());
     if matches!(wanted, Phase::Controllers | Phase::Brokers) && is_elsewhere {

@@ -184,6 +184,7 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
             "in KRaft mode, the first subscription of KafkaJS to a topic that does not exist fails: create topics first",
         ),
         cluster.require_access(Goal::DualWrite, Stage::Kraft),
+        cluster.down_first(Goal::DualWrite, Stage::Kraft),
     ];
     actions.extend(cluster.roll(Goal::DualWrite, Stage::Kraft));
     actions.extend(cluster.compose_command(Stage::Kraft));

@@ -52,6 +52,8 @@ pub struct KafkaNode {
     pub apis: BTreeMap<i16, i16>,
     /// True if migration is enabled (tag `ZkMigrationReady` of ApiVersions).
     pub is_migration_ready: bool,
+    /// True if it lists no broker, not even itself, so that its clients can do nothing (Metadata).
+    pub lacks_metadata: bool,
     /// Levels of the finalised features (ApiVersions).
     pub features: BTreeMap<String, i16>,
     /// Log directories (DescribeLogDirs). `None` if they were not requested.

@@ -357,7 +357,9 @@ async fn read_facts(args: &GateArgs, request: &Request, context: &mut Context) -
 async fn compare(args: &GateArgs, facts: &Facts, context: &mut Context) -> Option<(bool, String)> {
     facts.zookeeper.as_ref().and(facts.log.as_ref())?;
     let InputArgs { source, target, metadata, .. } = &args.inputs;
-    Some(match verify(&ComparisonArgs { source, target, metadata }, context).await {
+    // A broker without metadata differs in everything, which would hide whether ZooKeeper is complete.
+    let with_brokers = !facts.nodes.iter().any(phase::Node::lacks_metadata);
+    Some(match verify(&ComparisonArgs { source, target, metadata, with_brokers }, context).await {
         Ok(verification) => (verification.is_equal(), verification.summary()),
         Err(error) => (false, with_causes(&error)),
     })

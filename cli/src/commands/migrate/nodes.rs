@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, ConfigTarget, LogDir};
+use kr_client::cluster_view::{Broker, ClusterView};
 use kr_client::versions::NodeVersions;
-use kr_client::{Address, Client, ErrorClass, Route};
+use kr_client::{Address, Client, Error, ErrorClass, Route, Topics};
 use kr_kafka::properties::Properties;
 use kr_maps::CollectMap;
 use kr_migrate::config::PROTOCOL_VERSION;
@@ -48,6 +49,45 @@ pub(super) async fn versions(client: &Client, nodes: Vec<(Option<NodeId>, Addres
     let mut nodes = asked.join_all().await;
     nodes.sort_by_key(|node| (node.id, node.address.clone()));
     nodes
+}
+
+/// Asks each address for the brokers that it knows. Addresses that do not answer are left out.
+pub(super) async fn listed_at(client: &Client, addresses: Vec<Address>) -> BTreeMap<Address, Vec<Broker>> {
+    let mut asked = JoinSet::new();
+    for address in addresses {
+        let client = client.clone();
+        asked.spawn(async move {
+            let asking = view_at(&client, &address, Topics::Named(&[]));
+            // The request for its versions reports a node that does not answer.
+            let view = tokio::time::timeout(client.patience(NODE_WAIT), asking).await.ok()?.ok()?;
+            Some((address, view.brokers().cloned().collect()))
+        });
+    }
+    asked.join_all().await.into_iter().flatten().collect_map()
+}
+
+/// Requests the metadata of one broker.
+pub(super) async fn view_at(
+    client: &Client,
+    address: &Address,
+    topics: Topics<'_>,
+) -> Result<ClusterView, Error> {
+    let mut view = ClusterView::default();
+    view.update(client.metadata_bytes(Route::At(address), topics).await?.decode()?, true);
+    Ok(view)
+}
+
+/// Marks the brokers that have no metadata. Only a broker in ZooKeeper mode answers before it has any.
+pub(super) async fn mark_missing_metadata(client: &Client, nodes: &mut [Node]) {
+    let answered = nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok());
+    let in_zookeeper_mode = answered.filter(|node| node.mode() == Mode::ZooKeeper);
+    let brokers: Vec<(Address, &mut KafkaNode)> =
+        in_zookeeper_mode.filter_map(|node| Some((node.address.parse().ok()?, node))).collect();
+
+    let listed = listed_at(client, brokers.iter().map(|(address, _)| address.clone()).collect()).await;
+    for (address, node) in brokers {
+        node.lacks_metadata = listed.get(&address).is_some_and(Vec::is_empty);
+    }
 }
 
 fn node(id: Option<NodeId>, address: &Address, versions: &NodeVersions) -> KafkaNode {

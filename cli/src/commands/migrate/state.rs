@@ -1,16 +1,19 @@
 //! Reads the state for `status`, `watch` and `gate` from ZooKeeper, the metadata log and every node. Unreachable
 //! sources are part of the state, not an error.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::{Listing, QuorumNode, QuorumStatus};
-use kr_client::{Address, Client, Error, ErrorClass};
+use kr_client::cluster_view::Broker;
+use kr_client::{Address, Client, Error, ErrorClass, Topics};
 use kr_health::FaultTolerance;
+use kr_maps::CollectMap;
 use kr_migrate::config::PROTOCOL_VERSION;
 use kr_migrate::folder::is_before_migration;
 use kr_migrate::model::Model;
-use kr_migrate::phase::{Facts, Health, Node, Quorum, ZooKeeper};
+use kr_migrate::phase::{Facts, Health, Node, Quorum, ZooKeeper, assess, is_silence_undecided};
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 use kr_migrate::source::log_facts::LogFacts;
@@ -19,6 +22,7 @@ use kr_migrate::source::zookeeper::PhaseNodes;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_wire::ids::NodeId;
+use tokio::time::Instant;
 
 use super::inputs::Inputs;
 use super::metadata::{CachedLog, MetadataArgs};
@@ -32,6 +36,9 @@ const TRIES: u32 = 5;
 
 /// Pause between two of these requests.
 const PAUSE: Duration = Duration::from_millis(300);
+
+/// Pause between two polls of a registered broker that does not answer.
+const SILENCE_PAUSE: Duration = Duration::from_secs(1);
 
 /// Amount of data to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,6 +57,8 @@ pub(super) struct StateReader<'a> {
     metadata: &'a MetadataArgs,
     tree: CachedSource,
     log: CachedLog,
+    /// Time since which each address has not answered.
+    silent_since: BTreeMap<String, Instant>,
     /// Reason why ZooKeeper did not respond to the last request.
     pub(super) outage: Option<CliError>,
 }
@@ -57,7 +66,14 @@ pub(super) struct StateReader<'a> {
 impl<'a> StateReader<'a> {
     /// Creates a reader of these sources. It does not connect yet.
     pub(super) fn new(source: &'a SourceArgs, metadata: &'a MetadataArgs) -> Self {
-        Self { source, metadata, tree: CachedSource::default(), log: CachedLog::default(), outage: None }
+        Self {
+            source,
+            metadata,
+            tree: CachedSource::default(),
+            log: CachedLog::default(),
+            silent_since: BTreeMap::new(),
+            outage: None,
+        }
     }
 
     /// Closes the session with ZooKeeper.
@@ -85,13 +101,47 @@ impl<'a> StateReader<'a> {
         inputs: &mut Inputs,
         context: &mut Context,
     ) -> Result<Facts, CliError> {
-        let (facts, whole) = self.read(context, Depth::Everything).await?;
+        let (mut facts, mut whole) = self.read(context, Depth::Everything).await?;
+        if is_silence_undecided(&facts, &assess(&facts)) {
+            self.await_silent_brokers(context).await?;
+            (facts, whole) = self.read(context, Depth::Everything).await?;
+        }
+
         let brokers = facts.nodes.iter().filter(|node| !node.is_controller);
         inputs.nodes = brokers.filter_map(|node| node.seen.clone().ok()).collect();
         (inputs.zookeeper, inputs.log) = (whole.zookeeper, whole.log);
         inputs.require_own_cluster()?;
         inputs.adopt_version_in_use();
         Ok(Facts { verdict: Some(inputs.verdict()), ..facts })
+    }
+
+    /// Polls until each silent broker has answered, has lost its registration, or has kept it for too long. `--timeout`
+    /// ends the wait earlier.
+    async fn await_silent_brokers(&mut self, context: &mut Context) -> Result<(), CliError> {
+        context
+            .note("a registered broker does not answer: waiting up to 30 s to tell a restart from an outage");
+        let began = Instant::now();
+        while context.global.timeout.is_none_or(|timeout| began.elapsed() + SILENCE_PAUSE < timeout) {
+            tokio::time::sleep(SILENCE_PAUSE).await;
+            context.start_poll();
+            let facts = self.read_minimal(context).await?;
+            if !is_silence_undecided(&facts, &assess(&facts)) {
+                break;
+            }
+        }
+        context.start_poll();
+        Ok(())
+    }
+
+    /// Returns the time for which each silent node has not answered, and forgets the others.
+    fn measure_silence(&mut self, nodes: &[Node]) -> BTreeMap<String, i64> {
+        let now = Instant::now();
+        let since = |address: &String| self.silent_since.get(address).copied().unwrap_or(now);
+        let silent = nodes.iter().filter(|node| !node.is_running());
+        self.silent_since = silent.map(|node| (node.address.clone(), since(&node.address))).collect_map();
+
+        let elapsed_ms = |since: &Instant| i64::try_from((now - *since).as_millis()).unwrap_or(i64::MAX);
+        self.silent_since.iter().map(|(address, since)| (address.clone(), elapsed_ms(since))).collect_map()
     }
 
     /// Reads ZooKeeper, the controllers, the metadata log and the brokers, as far as they are given. Returns the facts, and the
@@ -134,6 +184,7 @@ impl<'a> StateReader<'a> {
             facts.nodes.extend(nodes);
         }
 
+        facts.silent_ms = self.measure_silence(&facts.nodes);
         let has_live_data = self.source.is_live()
             || (self.metadata.is_live() && facts.log.is_some())
             || facts.nodes.iter().any(|node| node.seen.is_ok());
@@ -235,7 +286,9 @@ impl<'a> StateReader<'a> {
         depth: Depth,
     ) -> Result<(), CliError> {
         let responses = match context.client_without_waiting().await {
-            Ok(client) => brokers(&client, depth, context).await.map_err(CliError::from),
+            Ok(client) => {
+                brokers(&client, facts.zookeeper.as_ref(), depth, context).await.map_err(CliError::from)
+            }
             Err(error) => Err(error),
         };
 
@@ -295,7 +348,12 @@ struct BrokerResponses {
 }
 
 /// Sends requests to every broker.
-async fn brokers(client: &Client, depth: Depth, context: &mut Context) -> Result<BrokerResponses, Error> {
+async fn brokers(
+    client: &Client,
+    zookeeper: Option<&ZooKeeper>,
+    depth: Depth,
+    context: &mut Context,
+) -> Result<BrokerResponses, Error> {
     let mut cluster = client.describe_cluster().await?;
     for _ in 1..TRIES {
         if !cluster.brokers.is_empty() {
@@ -304,8 +362,14 @@ async fn brokers(client: &Client, depth: Depth, context: &mut Context) -> Result
         tokio::time::sleep(PAUSE).await;
         cluster = client.describe_cluster().await?;
     }
-    let listed = cluster.brokers.into_iter().map(|broker| (Some(broker.id), broker.address)).collect();
+
+    let listed = match cluster.brokers.is_empty() {
+        true => find_unlisted(client, zookeeper).await,
+        false => cluster.brokers.into_iter().map(|broker| (Some(broker.id), broker.address)).collect(),
+    };
     let mut nodes = nodes::versions(client, listed).await;
+    nodes::mark_missing_metadata(client, &mut nodes).await;
+
     let mut answered: Vec<&mut KafkaNode> =
         nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok()).collect();
     answered.iter_mut().for_each(|node| node.cluster_id.clone_from(&cluster.cluster_id));
@@ -319,15 +383,47 @@ async fn brokers(client: &Client, depth: Depth, context: &mut Context) -> Result
     if depth == Depth::Everything {
         let responding = nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok()).collect();
         nodes::add_log_dirs(client, responding, context).await;
-        health = Some(partitions(client).await?);
+        health = partitions(client, &nodes).await?;
     }
     Ok(BrokerResponses { cluster: cluster.cluster_id, nodes, health })
 }
 
-async fn partitions(client: &Client) -> Result<Health, Error> {
+/// Finds the brokers after one of them has listed none: from another bootstrap server, or else from ZooKeeper.
+async fn find_unlisted(client: &Client, zookeeper: Option<&ZooKeeper>) -> Vec<(Option<NodeId>, Address)> {
+    let lists = nodes::listed_at(client, client.options().bootstrap.clone()).await;
+    let mut found: BTreeMap<NodeId, Address> =
+        lists.values().flatten().map(|broker| (broker.id, broker.address.clone())).collect_map();
+    if found.is_empty()
+        && let Some(zookeeper) = zookeeper
+    {
+        let registered = lists.keys().flat_map(|address| zookeeper.brokers_beside(&address.to_string()));
+        found.extend(registered.filter_map(|(id, address)| Some((NodeId(id), address.parse().ok()?))));
+    }
+    if found.is_empty() {
+        return lists.into_keys().map(|address| (None, address)).collect();
+    }
+
+    // Requests for configs and log directories address a broker by its id.
+    for (id, address) in &found {
+        client.view().learn_broker(Broker { id: *id, address: address.clone(), rack: None });
+    }
+    found.into_iter().map(|(id, address)| (Some(id), address)).collect()
+}
+
+/// Returns the health of the partitions, or `None` if no broker has metadata.
+async fn partitions(client: &Client, brokers: &[Node]) -> Result<Option<Health>, Error> {
+    // A broker without metadata lists no topic, which would look healthy.
+    let topics = if brokers.iter().any(Node::lacks_metadata) {
+        let mut serving = brokers.iter().filter(|node| node.seen.is_ok() && !node.lacks_metadata());
+        let Some(address) = serving.find_map(|node| node.address.parse().ok()) else { return Ok(None) };
+        nodes::view_at(client, &address, Topics::All).await?.topics().cloned().collect()
+    } else {
+        client.list_topics().await?
+    };
+
     let hidden = client.hidden(Listing::Topics).await.map(|hidden| hidden.to_string());
     let mut health = Health { hidden, ..Health::default() };
-    for topic in client.list_topics().await? {
+    for topic in topics {
         for partition in &topic.partitions {
             let is_out = |id: &&NodeId| partition.leader.is_none() || !partition.isr.contains(id);
             let out: Vec<i32> = partition.replicas.iter().filter(is_out).map(|id| id.0).collect();
@@ -336,7 +432,7 @@ async fn partitions(client: &Client) -> Result<Health, Error> {
             }
         }
     }
-    Ok(health)
+    Ok(Some(health))
 }
 
 /// Sends requests to the specified controllers, and to the other voters if the quorum reports their addresses (Kafka

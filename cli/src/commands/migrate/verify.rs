@@ -250,12 +250,15 @@ pub(super) struct ComparisonArgs<'a> {
     pub(super) source: &'a SourceArgs,
     pub(super) target: &'a TargetArgs,
     pub(super) metadata: &'a MetadataArgs,
+    /// False to leave out the brokers, even if the command line names them.
+    pub(super) with_brokers: bool,
 }
 
 /// Runs `kr migrate verify`.
 pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliError> {
     let VerifyArgs { source, target, metadata, .. } = args;
-    let verification = verify(&ComparisonArgs { source, target, metadata }, context).await?;
+    let verification =
+        verify(&ComparisonArgs { source, target, metadata, with_brokers: true }, context).await?;
     let verdict = verification.verdict;
     let exit = context.show(&Report::of(vec![verification]))?;
     Ok(match verdict {
@@ -334,7 +337,7 @@ async fn compare(
 
     let kraft_cluster_id = sides.metadata.cluster_id(context).await?;
     comparison.with_cluster(&model, kraft_cluster_id.as_deref());
-    if nodes::is_named(context) {
+    if sides.with_brokers && nodes::is_named(context) {
         let client = context.client().await?;
         let reported = broker_data::request_all(&client).await?;
         let latest_image = log.image_at(log.end).map_err(|error| failed(error.into()))?;

@@ -1,7 +1,9 @@
 //! Tests of phase detection, next steps, alarms and gates, with typical facts for each phase.
 
+mod restarts;
 mod steps;
 mod verdicts;
+mod ways_out;
 
 use kr_kafka::finding::Severity;
 
@@ -38,6 +40,7 @@ fn zookeeper(controller: Option<Controller>, offset: Option<i64>, brokers: &[i32
         controller_epoch: None,
         migration: offset.map(|offset| Ok(mark(offset))),
         brokers: brokers.iter().map(|id| (*id, NOW - 300_000)).collect(),
+        endpoints: brokers.iter().map(|id| (*id, vec![format!("PLAINTEXT://h{id}:9092")])).collect(),
         assigned: Some(brokers.iter().copied().collect()),
         leftover_brokers: Vec::new(),
         topics_without_id: Vec::new(),
@@ -263,8 +266,9 @@ fn stopped_controllers_during_a_rollback_are_not_an_alarm() {
     let mut back = facts(zookeeper(by_kraft(2), Some(98), &[1, 2, 3]), None, vec![]);
     back.quorum = Some(Quorum::default());
     back.nodes = [1, 2, 3].map(|id| node(id, Mode::ZooKeeper, true)).into();
-    back.nodes
-        .push(Node { seen: Err("connection refused".to_owned()), ..node(3001, Mode::Controller, true) });
+    let stopped =
+        |id| Node { seen: Err("connection refused".to_owned()), ..node(id, Mode::Controller, true) };
+    back.nodes.extend([3001, 3002, 3003].map(stopped));
     assert_eq!(causes(&back), [(Urgency::Stuck, "M06")]);
     assert!(assess(&back).troubles[0].remedy.contains("in a rollback, delete /controller now"));
     // A KRaft broker cannot work without the controllers.

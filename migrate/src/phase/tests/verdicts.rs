@@ -9,7 +9,7 @@ use crate::checks::{self, Finding, Input, Skipped};
 
 /// Every number that a gate or an alarm may use, with the words of its meaning. Its title in `kr migrate check --list`
 /// and every text under the number must contain one of them.
-const MEANINGS: [(&str, &[&str]); 27] = [
+const MEANINGS: [(&str, &[&str]); 28] = [
     ("V03", &["metadata.version", "protocol.version"]),
     ("Q06", &["started without"]),
     ("Q07", &["migration flag", "migration.enable"]),
@@ -37,6 +37,7 @@ const MEANINGS: [(&str, &[&str]); 27] = [
     ("M11", &["answer"]),
     ("M12", &["two controllers"]),
     ("M13", &["refused"]),
+    ("M14", &["metadata"]),
 ];
 
 fn titles() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -192,7 +193,8 @@ fn broker_that_does_not_come_back_is_an_alarm() {
         };
         assert!(causes(&down_for(5000)).contains(&(Urgency::Notice, "M07")), "{id} in {phase}");
         assert_eq!(assess(&down_for(5000)).next, "wait until all brokers are back in service");
-        assert_eq!(causes(&down_for(60_000))[0], (Urgency::Alarm, "M07"), "{id} in {phase}");
+        assert!(causes(&down_for(120_000)).contains(&(Urgency::Notice, "M07")), "{id} in {phase}");
+        assert_eq!(causes(&down_for(400_000))[0], (Urgency::Alarm, "M07"), "{id} in {phase}");
     }
 }
 
@@ -202,6 +204,8 @@ fn broker_with_replicas_that_no_source_lists_is_an_alarm_without_the_log() {
     facts.zookeeper.as_mut().unwrap().assigned = Some([1, 2, 3].into());
     assert_eq!(causes(&facts), [], "ZooKeeper does not list KRaft brokers");
     facts.nodes = vec![node(2, Mode::ZooKeeper, true), node(3, Mode::ZooKeeper, true)];
+    assert_eq!(causes(&facts), [(Urgency::Notice, "M07")]);
+    facts.zookeeper.as_mut().unwrap().isr_changed_ms = Some(NOW - 400_000);
     assert_eq!(causes(&facts), [(Urgency::Alarm, "M07")]);
     facts.nodes.push(node(1, Mode::Broker, false));
     assert_eq!(causes(&facts), []);

@@ -26,7 +26,7 @@ verify()  { [ "$UNSAFE" = 1 ] || with_secret migrate verify; }
 
 # Repeats a command that waits, and reports every 20 seconds what is missing. Exit code 3 of the command means "not yet".
 wait_until() {                                                        # WHAT MINUTES ADVICE COMMAND...
-  what=$1 limit=$((${WAIT_MINUTES:-$2} * 60)) advice=$3 waited=0 alarms=0
+  what=$1 limit=$((${WAIT_MINUTES:-$2} * 60)) advice=$3 waited=0 alarms=0 problems=
   shift 3
   progress "waiting until $what, for up to $((limit / 60)) min"
   while :; do
@@ -42,10 +42,12 @@ wait_until() {                                                        # WHAT MIN
     progress "  $(printf '%s\n' "$seen" | grep -E '^(phase [^ ]|isr-full:|quorum:)' | tail -n 1)"
     # This reads all of ZooKeeper, so it runs only once a minute.
     [ $((waited % 60)) != 20 ] || show_problems
+    case $problems in *'ALARM M14:'*) code=outage; break ;; esac
     [ "$waited" != 120 ] || progress "hint: if there is no progress, $advice"
   done
   progress "$(printf '%s\n' "$seen" | grep -vE '^(error: .* (within|after) 20s|hint: wait longer)')"
   case $code in
+    outage) code=3 advice='waiting does not end an outage: take the way out that the alarm M14 names' ;;
     3) [ "$alarms" != 0 ] || show_problems; advice="$advice; set WAIT_MINUTES to wait longer" ;;
     *) advice="check the addresses and credentials at the top of the script" ;;
   esac

@@ -247,6 +247,18 @@ fn wait_repeats_what_is_missing_shows_alarms_and_ends_with_advice() {
 }
 
 #[test]
+fn wait_ends_at_once_if_brokers_serve_no_metadata() {
+    let waits_during = |problem: &str| {
+        let ran = wait_with(&format!("wait*) return 3 ;; 'migrate status'*) echo '{problem}'; return 3 ;;"));
+        assert_eq!(ran.code, Some(3), "{}", ran.output);
+        let has_advice = ran.output.contains("hint: waiting does not end an outage");
+        (ran.calls.iter().filter(|call| call.starts_with("wait")).count(), has_advice)
+    };
+    assert_eq!(waits_during("ALARM M14: brokers 1 serve no metadata"), (1, true));
+    assert_eq!(waits_during("NOTICE M14: brokers 1 have received no metadata yet"), (3, false));
+}
+
+#[test]
 fn long_wait_gives_its_advice_before_it_ends() {
     const FUNCTIONS: &str = r#"WAIT_MINUTES=3; kr() { [ "$1" != wait ] || return 3; }"#;
     let ran = run_step(&plan(&cluster_of(&made(""), None)), "brokers", FUNCTIONS, &[]);
