@@ -12,10 +12,11 @@ use kr_client::Options;
 use kr_connect::Connect;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_monitor::lab::{Fault, Node};
-use kr_monitor::poller::{Adviser, MigrationSource};
+use kr_monitor::poller::Adviser;
 use kr_ops::identity::Identities;
 use kr_records::search::ConfiguredRegistry;
 use kr_text::zone;
+use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::change::{Command, CommandInput, CommandResult};
 use kr_wire::ids::NodeId;
 
@@ -44,7 +45,7 @@ pub struct CommandRunner {
     /// Workers of Kafka Connect.
     pub connect: Option<Connect>,
     /// Source of the status of a migration.
-    pub migration: Option<MigrationSource>,
+    pub migration: Option<MigrationFeed>,
     /// Source of the hints for a failed connection.
     pub adviser: Adviser,
     /// Supervisor of a development cluster.
@@ -95,7 +96,7 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
         self.connect.clone()
     }
 
-    fn migration(&self) -> Option<MigrationSource> {
+    fn migration(&self) -> Option<MigrationFeed> {
         self.migration.clone()
     }
 

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use clap::ArgMatches;
 use kr_monitor::format::Zone;
-use kr_monitor::poller::MigrationSource;
 use kr_monitor::recording::RecordingStore;
+use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::app::{self, AppOptions, ScreenSource};
 use kr_tui::theme::{Glyphs, Palette, Theme};
 
@@ -29,7 +29,7 @@ declare!("tui", selects: Cluster, needs: [], rights: []);
 /// `follow_migration` selects the cluster of a folder, and starts to read the status of its migration.
 pub async fn run(
     args: &TuiArgs,
-    follow_migration: fn(&Path, &ArgMatches, &mut Context) -> Result<MigrationSource, CliError>,
+    follow_migration: fn(&Path, &ArgMatches, &mut Context) -> Result<MigrationFeed, CliError>,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let recording = match &args.replay {

@@ -15,13 +15,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Options;
+use kr_health::Cause;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::lab::Node;
 use kr_monitor::poller::{self, Adviser, PollOptions, PollerCommand};
 use kr_monitor::probe;
 use kr_records::search::ConfiguredRegistry;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -52,7 +53,26 @@ pub trait CommandRunner: Send + Sync + 'static {
     fn connect(&self) -> Option<poller::Connect>;
 
     /// Returns the source of the status of a migration, if the user named its folder.
-    fn migration(&self) -> Option<poller::MigrationSource>;
+    fn migration(&self) -> Option<MigrationFeed>;
+}
+
+/// Latest results of the reader of a migration.
+#[derive(Clone, Debug)]
+pub struct MigrationFeed {
+    /// Phase and controllers, for the poller.
+    pub status: poller::MigrationSource,
+    /// Alarms that need ZooKeeper or the controllers, so that the poller cannot find them.
+    pub alarms: watch::Receiver<Vec<Cause>>,
+}
+
+/// Reports every change of the alarms, until one of the channels is closed.
+async fn forward_alarms(mut alarms: watch::Receiver<Vec<Cause>>, sender: mpsc::Sender<Msg>) {
+    loop {
+        let latest = alarms.borrow_and_update().clone();
+        if sender.send(Msg::MigrationAlarms(latest)).await.is_err() || alarms.changed().await.is_err() {
+            return;
+        }
+    }
 }
 
 /// Runs the poller and executes the tasks. Ends when the poller ends or a queue of requests is closed.
@@ -78,6 +98,10 @@ pub async fn run(
         search: None,
         errands: JoinSet::new(),
     };
+    if let Some(migration) = executor.runner.migration() {
+        executor.errands.spawn(forward_alarms(migration.alarms, executor.outbox.other.clone()));
+    }
+
     let mut nodes_timer = interval(NODES_EVERY);
     nodes_timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut shows_lab = false;

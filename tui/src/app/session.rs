@@ -63,7 +63,7 @@ impl Session {
         let options = PollOptions {
             adviser: access.runner.adviser(),
             connect: access.runner.connect(),
-            migration: access.runner.migration(),
+            migration: access.runner.migration().map(|migration| migration.status),
             expectations: access.settings.expectations.clone(),
             ..PollOptions::new(access.client)
         };

@@ -279,7 +279,7 @@ fn health_height(model: &Model, page_height: u16) -> u16 {
     }
 
     // Each further alarm gets a row, as long as brokers and partitions keep three.
-    let further_alarms = model.cluster_state().causes().len().saturating_sub(1) as u16;
+    let further_alarms = model.causes().len().saturating_sub(1) as u16;
     let spare = page_height.saturating_sub(SHORT_BAND + 2 * table_rows(3));
     SHORT_BAND + further_alarms.min(spare)
 }

@@ -9,10 +9,12 @@ pub mod playback;
 pub mod record_detail;
 pub mod records;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
+use kr_health::Cause;
 use kr_maps::CollectMap;
 use kr_monitor::event::Change;
 use kr_monitor::event::scope::Scope;
@@ -267,6 +269,8 @@ pub struct Model {
     pub live: Arc<ClusterState>,
     /// State of the cluster at the displayed time; absent if that is now.
     pub frozen: Option<Arc<ClusterState>>,
+    /// Current alarms of the migration that `--migration` names.
+    pub migration_alarms: Vec<Cause>,
     /// Displayed time and playback state.
     pub playback: Playback,
     /// Current time of the user, also while a recording is shown.
@@ -322,6 +326,7 @@ impl Model {
             settings,
             live: Arc::new(cluster),
             frozen: None,
+            migration_alarms: Vec::new(),
             playback: Playback::default(),
             clock: Time::default(),
             arrived: Time::default(),
@@ -384,6 +389,30 @@ impl Model {
     /// Returns the displayed state of the cluster: the paused one, or the live one.
     pub fn cluster_state(&self) -> &ClusterState {
         self.frozen.as_deref().unwrap_or(&self.live)
+    }
+
+    /// Returns the causes of problems at the displayed time, worst first.
+    pub fn causes(&self) -> Cow<'_, [Cause]> {
+        match &self.frozen {
+            Some(past) => past.causes().into(),
+            None => self.after_migration_alarms(self.live.causes()),
+        }
+    }
+
+    /// Returns the alarms of the present, even if an earlier moment is shown. In a replay they are those of the recording.
+    pub fn current_alarms(&self) -> Cow<'_, [Cause]> {
+        if self.playback.replay.is_some() {
+            return self.cluster_state().alarms().into();
+        }
+        self.after_migration_alarms(self.live.alarms())
+    }
+
+    fn after_migration_alarms<'a>(&self, causes: &'a [Cause]) -> Cow<'a, [Cause]> {
+        if self.migration_alarms.is_empty() {
+            causes.into()
+        } else {
+            [&self.migration_alarms, causes].concat().into()
+        }
     }
 
     /// Returns true if the page can be written in this format.

@@ -69,6 +69,7 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
         Msg::Resize { columns, rows } => model.size = (columns, rows),
         Msg::Tick(now) => tick(model, now),
         Msg::Cluster(update) => return apply_update(model, update),
+        Msg::MigrationAlarms(alarms) => model.migration_alarms = alarms,
         Msg::Recorder(RecorderUpdate::Shown(shown)) => time_travel::show_state(model, shown),
         Msg::Recorder(RecorderUpdate::Recording(recording)) => {
             if let Some(error) = &recording.error {

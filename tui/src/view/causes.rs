@@ -68,7 +68,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
     let size = (screen.width.min(120), screen.height - 2);
     let area = window(frame, theme, size, "Alarms", "up and down scroll, esc closes");
 
-    let causes = cluster.causes();
+    let causes = model.causes();
     let mut all = Vec::new();
     if causes.is_empty() {
         all.push(verdict(model));

@@ -106,7 +106,7 @@ fn draw_counts_beside_alarms(
     counts: &[PartitionCount],
 ) {
     let theme = model.theme;
-    let alarms = model.cluster_state().causes();
+    let alarms = &model.causes();
     let inner = area.inner(PANE_MARGIN);
     let room = usize::from(inner.height);
     let [left, right] =
@@ -134,7 +134,7 @@ fn draw_counts_below_alarms(
     counts: Vec<PartitionCount>,
 ) {
     let theme = model.theme;
-    let alarms = model.cluster_state().causes();
+    let alarms = &model.causes();
     let inner = area.inner(PANE_MARGIN);
     let room = usize::from(inner.height);
 

@@ -7,12 +7,15 @@ use std::time::Duration;
 
 use clap::ArgMatches;
 use kr_client::Options;
-use kr_migrate::phase::{Facts, assess};
+use kr_health::{Cause, CauseKind, Effects, Scope};
+use kr_kafka::finding::Severity;
+use kr_migrate::phase::{Assessment, Facts, Trouble, Urgency, assess};
 use kr_migrate::timeline::Phase;
-use kr_monitor::poller::{MigrationSource, REQUEST_WAIT};
+use kr_monitor::poller::REQUEST_WAIT;
 use kr_monitor::snapshot::migration::{MigrationStatus, RegisteredController};
 use kr_monitor::snapshot::{Known, UnknownReason};
 use kr_text::causes::with_causes;
+use kr_tui::app::command_runner::MigrationFeed;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use tokio::sync::watch;
 
@@ -36,7 +39,7 @@ pub fn follow_folder(
     path: &Path,
     command_line: &ArgMatches,
     context: &mut Context,
-) -> Result<MigrationSource, CliError> {
+) -> Result<MigrationFeed, CliError> {
     let InputArgs { source, mut metadata, .. } = live_inputs(path, command_line, context)?;
 
     // Passwords must be requested before the screen takes the terminal.
@@ -48,16 +51,18 @@ pub fn follow_folder(
     let global = context.global.clone();
     let config = context.config.clone();
     let environment = context.environment.clone();
-    let (sender, receiver) = watch::channel(Err(UnknownReason::NotAsked));
+    let (status_sender, status) = watch::channel(Err(UnknownReason::NotAsked));
+    let (alarm_sender, alarms) = watch::channel(Vec::new());
     let failed = |error: std::io::Error| CliError::internal("cannot follow the migration").caused_by(error);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     let thread = std::thread::Builder::new().name("kr-tui-migration".to_owned()).spawn(move || {
         let mut context = Context::new(program, global, config, environment, Io::behind_screen());
         context.known_options = Some(brokers);
-        runtime.block_on(Box::pin(poll(StateReader::new(&source, &metadata), &sender, &mut context)));
+        let reader = StateReader::new(&source, &metadata);
+        runtime.block_on(Box::pin(poll(reader, &status_sender, &alarm_sender, &mut context)));
     });
     thread.map_err(failed)?;
-    Ok(receiver)
+    Ok(MigrationFeed { status, alarms })
 }
 
 /// Returns the inputs of a folder, with the running ensemble in place of an export, which would never change.
@@ -86,23 +91,49 @@ fn with_short_timeout(options: Options) -> Options {
 /// Reads the status until all receivers are dropped.
 async fn poll(
     mut reader: StateReader<'_>,
-    sender: &watch::Sender<Known<MigrationStatus>>,
+    status_sender: &watch::Sender<Known<MigrationStatus>>,
+    alarm_sender: &watch::Sender<Vec<Cause>>,
     context: &mut Context,
 ) {
     loop {
-        let (status, pause) = match reader.read_minimal(context).await {
-            Ok(facts) => (Ok(status(&facts)), PAUSE),
-            Err(error) => (Err(unknown(&with_causes(&error))), PAUSE_AFTER_ERROR),
+        let (status, alarms, pause) = match reader.read_minimal(context).await {
+            Ok(facts) => {
+                let assessment = assess(&facts);
+                (Ok(status(&facts, &assessment)), outages(&assessment), PAUSE)
+            }
+            Err(error) => (Err(unknown(&with_causes(&error))), Vec::new(), PAUSE_AFTER_ERROR),
         };
-        if sender.send(status).is_err() {
+
+        alarm_sender.send_replace(alarms);
+        if status_sender.send(status).is_err() {
             return reader.close().await;
         }
         tokio::time::sleep(pause).await;
     }
 }
 
-fn status(facts: &Facts) -> MigrationStatus {
-    let assessment = assess(facts);
+/// Returns the alarms about brokers that serve no metadata. To the poller, their cluster looks healthy or empty.
+fn outages(assessment: &Assessment) -> Vec<Cause> {
+    let outages = assessment.troubles.iter().filter(|trouble| trouble.is_outage());
+    outages.filter(|trouble| trouble.urgency == Urgency::Alarm).map(outage_cause).collect()
+}
+
+fn outage_cause(trouble: &Trouble) -> Cause {
+    Cause {
+        kind: CauseKind::BrokerCutOff,
+        explanation: None,
+        target: trouble.check.to_owned(),
+        severity: Severity::Error,
+        title: format!("brokers serve no metadata ({})", trouble.check),
+        evidence: vec![trouble.what.clone()],
+        effects: Effects::default(),
+        next: vec![trouble.remedy.to_owned()],
+        proposal: None,
+        scope: Scope::default(),
+    }
+}
+
+fn status(facts: &Facts, assessment: &Assessment) -> MigrationStatus {
     let phase = match assessment.phase {
         Some(phase) => Ok(format!("{} {}", phase.letter(), phase.name()).into()),
         None => Err(unknown(assessment.evidence.last().map_or("", String::as_str))),

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::safety::Guard;
-use kr_monitor::poller::MigrationSource;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_text::shell::option;
+use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::app::session::{ClusterAccess, Contexts};
 use kr_tui::model::Settings;
 use kr_tui::model::contexts::{ContextColor, ContextSummary};
@@ -45,7 +45,7 @@ impl ConfiguredContexts {
     pub(super) fn new(
         context: &mut Context,
         is_read_only: bool,
-        migration: Option<MigrationSource>,
+        migration: Option<MigrationFeed>,
     ) -> Result<Self, CliError> {
         let first = access(context, is_read_only, migration)?;
         let environment = context.environment.clone();
@@ -120,7 +120,7 @@ impl Contexts for ConfiguredContexts {
 fn access(
     context: &mut Context,
     is_read_only: bool,
-    migration: Option<MigrationSource>,
+    migration: Option<MigrationFeed>,
 ) -> Result<ClusterAccess, CliError> {
     let mut client = context.client_options()?;
     let global = context.global.clone();
