@@ -85,7 +85,16 @@ probe_unit() {
     fi
   done
   probe_overrides
+  probe_stop_timeout
   if shares_host; then probe_stop; fi
+}
+# Warns if systemd may kill a broker during its shutdown. The default of 90 seconds is enough for most.
+probe_stop_timeout() {
+  case $node in broker-*) ;; *) return 0 ;; esac
+  limit=$(on "$host" systemctl show -p TimeoutStopUSec "$name" 2>/dev/null | sed -n 's/^TimeoutStopUSec=//p') || return 0
+  case $limit in '' | 0 | infinity | *min* | *h* | *d* | *w* | *y*) return 0 ;; esac
+  progress "warning: systemd kills $node on $host after $limit, which may cut its shutdown short and force a recovery of its logs" >&2
+  progress "hint: set TimeoutStopSec=300 in the section [Service], which restarts nothing: sudo systemctl edit $name" >&2
 }
 # An --override takes precedence over the file of every phase.
 probe_overrides() {
@@ -152,7 +161,7 @@ probe_stop() {
 ends_other_nodes() {                                                  # SETTING COMMAND
   [ -z "$(printf '%s\n' "$2" | host_wide_stops "$node")" ] || return 0
   [ "$1" = ExecStop ] || return 1
-  stop_script=$(printf '%s\n' "$2" | tr -d "\"';" | sed -E 's/^[-+!]*//; s/^([^ ]*\/)?(ba)?sh +(-[a-z]+ +)?//; s/ .*//')
+  stop_script=$(printf '%s\n' "$2" | tr -d "\"';" | sed -E 's/^[-+!@:]*//; s/^([^ ]*\/)?(ba)?sh +(-[a-z]+ +)?//; s/ .*//')
   case $stop_script in *kafka-server-stop* | *kill | */sleep | */docker | */podman | [!/]*) return 1 ;; esac
 
   stop_text=$(run_as "$host" "$(acting_user "$node" "$host")" grep -Iv '^[[:space:]]*#' "$stop_script" 2>/dev/null) || :
@@ -184,7 +193,9 @@ try_access() { list_missing "$@" || progress 'warning: the next steps need what 
 # Ends the script unless it has access to every node that it still has to change.
 require_access() {
   ! list_missing "$@" || return 0
-  progress 'error: the machines lack what is listed above, so nothing was changed' >&2
-  progress 'hint: provide it, or give the option in brackets to kr migrate prepare; then run this step again' >&2
+  progress "error: $ACCESS_ERROR, so nothing was changed" >&2
+  progress "hint: $ACCESS_HINT" >&2
   exit 1
 }
+ACCESS_ERROR='the machines lack what is listed above'
+ACCESS_HINT='provide it, or give the option in brackets to kr migrate prepare; then run this step again'

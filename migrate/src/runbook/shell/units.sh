@@ -1,10 +1,10 @@
 # shellcheck shell=sh
 # These functions read the systemd unit of a node. UNIT is its text, followed by its drop-ins.
 unit_of() { on "$2" systemctl cat "$(service "$1")" 2>/dev/null; }    # NODE HOST
-# Prints a unit without comments, with each setting on one line.
+# Prints a unit without comments, with each setting on one line. As in systemd, a CR alone also ends a line.
 unit_lines() {                                                        # UNIT
-  printf '%s\n' "$1" | awk '
-    { gsub(/^[ \t]+|[ \t\r]+$/, "") }
+  printf '%s\n' "$1" | awk '{ sub(/\r$/, ""); gsub(/\r/, "\n"); print }' | awk '
+    { gsub(/^[ \t]+|[ \t]+$/, "") }
     /^[#;]/ { next }
     sub(/\\$/, " ") { line = line $0; next }
     { line = line $0; sub(/[ \t]*=[ \t]*/, "=", line); print line; line = "" }'
@@ -13,24 +13,45 @@ unit_lines() {                                                        # UNIT
 unit_values() {                                                       # UNIT SETTING
   unit_lines "$1" | sed -n "s/^$2=//p" | awk '{ values = ($0 == "") ? "" : values $0 "\n" } END { printf "%s", values }'
 }
-unit_variable() {                                                     # UNIT NAME
-  unit_values "$1" Environment | tr -d "\"'" | tr ' ' '\n' | sed -n "s/^$2=//p" | tail -n 1
+# Removes the quotes from its input. In a quoted text that starts as the pattern does, $BLANK replaces each blank.
+unquote() {                                                           # PATTERN
+  awk -v start="^($1)" -v blank="$BLANK" '{
+    for (rest = $0; match(rest, /"[^"]*"|\047[^\047]*\047/); rest = substr(rest, end)) {
+      end = RSTART + RLENGTH
+      printf "%s", substr(rest, 1, RSTART - 1)
+      text = substr(rest, RSTART + 1, RLENGTH - 2)
+      if (text ~ start) gsub(/ /, blank, text)
+      printf "%s", text
+    }
+    print rest }'
 }
-unit_program() { unit_values "$1" ExecStart | sed -n 's/^[-+!]*\(\/[^ ]*\).*/\1/p' | tail -n 1; }   # UNIT
-# Prints the keys that the start command overrides. Their values may be secrets.
+BLANK=$(printf '\001')
+unit_variable() {                                                     # UNIT NAME
+  unit_values "$1" Environment | unquote . | tr -d "\"'" | tr " $BLANK" '\n ' | sed -n "s/^$2=//p" | tail -n 1
+}
+# Prints the start command without quotes and prefixes. The command of a shell is split into words, and a path is not.
+unit_command() {                                                      # UNIT
+  unit_values "$1" ExecStart | sed -E "s/ -[a-z]*c +'([^']*)'/ \\1/; s/ -[a-z]*c +\"([^\"]*)\"/ \\1/" | unquote '[-+!@:]*[/$]' |
+    tr -d "\"'" | sed 's/^[-+!@:]*//'
+}
+unit_program() { unit_command "$1" | sed -n 's/^\(\/[^ ]*\).*/\1/p' | tail -n 1 | tr "$BLANK" ' '; }   # UNIT
+# Prints the keys that the start command overrides, also through variables of the unit. Their values may be secrets.
 unit_overrides() {                                                    # UNIT
-  unit_values "$1" ExecStart | tr -d "\"'" | sed 's/--override=/--override /g' | awk '
+  {
+    unit_command "$1"
+    for used_variable in $(unit_command "$1" | grep -Eo '[$][{]?[A-Za-z0-9_]+' | tr -d '{$'); do unit_variable "$1" "$used_variable"; done
+  } | sed 's/--override=/--override /g' | awk '
     { for (i = 2; i <= NF; i++) if ($(i - 1) == "--override" && match($i, /^[A-Za-z0-9._-]+/)) print substr($i, 1, RLENGTH) }'
 }
 
 # Prints the properties file that a unit starts Kafka with, or nothing if the unit does not show it.
 unit_settings() (                                                     # UNIT
-  path=$(unit_values "$1" ExecStart | grep -Ev '(docker|podman) ' | tr -d "\"'" | tr ';>&' '   ' | awk '
+  path=$(unit_command "$1" | grep -Ev '(docker|podman) ' | tr ';>&' '   ' | awk '
     { for (i = 2; i <= NF; i++) {
         if ($(i - 1) ~ /(kafka-server-start(\.sh)?|kafka\.Kafka|^-daemon)$/ && $i !~ /^-/) argument = $i
         if ($i ~ /^\/[^:]*\.properties$/ && $i !~ /log4j/) other = $i
     } }
-    END { print (argument ~ /[\/$]|\.properties$/) ? argument : other }')
+    END { print (argument ~ /[\/$]|\.properties$/) ? argument : other }' | tr "$BLANK" ' ')
 
   # A variable can be overridden by an EnvironmentFile, which is not read.
   variable=$(printf '%s\n' "$path" | sed -n 's/^[$]{\{0,1\}\([A-Za-z0-9_]*\)}\{0,1\}\(\/.*\)\{0,1\}$/\1/p')

@@ -11,6 +11,7 @@ const MACHINE: &str = r#"
         *'systemctl cat kafka') cat unit ;;
         *'systemctl cat'*) echo "${CONTROLLER_UNIT:-}" ;;
         *'show -p ExecStop kafka') echo "${LOADED:-}" ;;
+        *'show -p TimeoutStopUSec kafka') echo "${STOP_LIMIT:-}" ;;
         *' -ef '*) return 1 ;;
         *'ps -ww'*) printf "${PROCESSES:-}" ;;
         *grep*/stop-all) echo '$HOME/bin/kafka-server-stop.sh' ;;
@@ -174,5 +175,52 @@ fn override_is_refused_only_if_the_migration_changes_its_key() {
             ran.output
         );
         assert!(!ran.output.contains("s3cret"), "{}", ran.output);
+    }
+}
+
+#[test]
+fn override_in_a_variable_is_refused_only_if_the_command_uses_it() {
+    for (argument, code) in [("$EXTRA", 1), ("", 0)] {
+        let unit = format!(
+            "Environment=\"EXTRA=--override zookeeper.connect=zk\" OTHER=1\n\
+            ExecStart=/bin/kafka-server-start.sh /k/s.properties {argument}"
+        );
+        let ran = run_with_unit("brokers", &unit, "");
+        assert_eq!(ran.code, Some(code), "{unit}: {}", ran.output);
+    }
+}
+
+#[test]
+fn quoted_path_keeps_its_blank() {
+    for unit in [
+        "ExecStart=/bin/kafka-server-start.sh \"/my kafka/s.properties\"",
+        "ExecStart=\"/my kafka/kafka-server-start.sh\" '/my kafka/s.properties'",
+        "ExecStart=/bin/sh -c '/bin/kafka-server-start.sh \"/my kafka/s.properties\" >/log'",
+        "Environment=\"DIR=/my kafka\"\nExecStart=/bin/kafka-server-start.sh ${DIR}/s.properties",
+    ] {
+        let ran = run_with_unit("brokers", unit, "");
+        assert_eq!(ran.installed, ["/my kafka/s.properties"], "{unit}: {}", ran.output);
+    }
+}
+
+#[test]
+fn program_is_found_after_every_prefix() {
+    for prefix in ["", "-", "@", ":", "+", "!!", "-@:"] {
+        let unit = format!("[Service]\rExecStart={prefix}/k/start.sh name\r");
+        let ran = run_with_unit("brokers", &unit, "unit_program \"$(cat unit)\"; exit");
+        assert_eq!(ran.output, "/k/start.sh\n", "{unit}");
+    }
+}
+
+#[test]
+fn only_a_stop_timeout_below_a_minute_gets_a_warning() {
+    for (limit, is_warned) in [("10s", true), ("1min 30s", false), ("infinity", false)] {
+        let ran = run_with_unit("brokers", "Type=simple", &format!("STOP_LIMIT='TimeoutStopUSec={limit}'"));
+        assert_eq!(
+            (ran.code, ran.output.contains("TimeoutStopSec=")),
+            (Some(0), is_warned),
+            "{}",
+            ran.output
+        );
     }
 }
