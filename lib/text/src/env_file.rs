@@ -1,6 +1,7 @@
 //! Syntax of env files, and of the `${NAME}` references in Compose files.
 
-use std::collections::BTreeMap;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Environment variables by name.
 pub type Variables = BTreeMap<String, String>;
@@ -28,7 +29,7 @@ fn unquote(value: &str) -> Option<String> {
             c if c == quote => break,
             '\\' => match (quote, rest.clone().next()?) {
                 ('"', 'n') => text.extend(rest.next().map(|_| '\n')),
-                ('"', '"' | '\\') | ('\'', '\'') => text.extend(rest.next()),
+                ('"', '"' | '\\' | '$') | ('\'', '\'') => text.extend(rest.next()),
                 _ => text.push('\\'),
             },
             c => text.push(c),
@@ -44,24 +45,127 @@ pub fn parse(text: &str) -> Variables {
     assignments(text).map(|(name, raw)| (name.to_owned(), value(raw))).collect()
 }
 
-/// Parses an env file as Compose does: comments can follow values, and references are replaced except in single quotes.
-pub fn parse_for_compose(text: &str, outer: &Variables) -> Variables {
+/// Parses an env file as Compose does. `outer` has the values for references, and for names without a value.
+///
+/// # Errors
+/// Returns the line that Compose refuses, or that exceeds a limit.
+pub fn parse_for_compose(text: &str, outer: &Variables) -> Result<Variables, String> {
+    parse_with(text, outer, &References::default())
+}
+
+/// Parses an env file like [`parse_for_compose`], as one of the files of a project.
+pub(crate) fn parse_with(
+    text: &str,
+    outer: &Variables,
+    references: &References,
+) -> Result<Variables, String> {
     let mut own = Variables::new();
-    for (name, raw) in assignments(text) {
-        let value = unquote(raw).unwrap_or_else(|| raw.split(" #").next().unwrap_or(raw).trim().to_owned());
-        let look_up = |name: &str| outer.get(name).or_else(|| own.get(name)).cloned();
-        let value = if raw.starts_with('\'') { value } else { interpolate(&value, &look_up) };
-        own.insert(name.to_owned(), value);
+    let mut rest = text.trim_start();
+    while !rest.is_empty() {
+        let start = text.len() - rest.len();
+        let at_line = |why: String| format!("line {}: {why}", line_number(text, start));
+        if rest.starts_with('#') {
+            rest = rest.split_once('\n').unwrap_or_default().1.trim_start();
+            continue;
+        }
+
+        let (name, after) = split_name(rest).map_err(at_line)?;
+        if let Some(written) = after.strip_prefix(['=', ':']) {
+            let (template, after) = split_value(written.trim_start_matches([' ', '\t'])).map_err(at_line)?;
+            let look_up = |name: &str| outer.get(name).or_else(|| own.get(name)).cloned();
+            let value = references.replace(&template, &look_up).map_err(at_line)?;
+            own.insert(name.to_owned(), value);
+            rest = after.trim_start();
+        } else {
+            own.extend(outer.get(name).map(|value| (name.to_owned(), value.clone())));
+            rest = after.trim_start();
+        }
     }
-    own
+    Ok(own)
+}
+
+/// Parses an env file with `format: raw`, in which quotes and references are text.
+pub(crate) fn parse_raw(text: &str, outer: &Variables) -> Variables {
+    let lines = text.lines().map(str::trim_start).filter(|line| !line.starts_with('#'));
+    let variables = lines.filter_map(|line| match line.split_once('=') {
+        Some((name, value)) => Some((name.to_owned(), value.to_owned())),
+        None => Some((line.to_owned(), outer.get(line)?.clone())),
+    });
+    variables.collect()
+}
+
+/// Returns the number of the line that contains a byte.
+pub(crate) fn line_number(text: &str, position: usize) -> usize {
+    text[..position].matches('\n').count() + 1
+}
+
+/// Splits a statement behind the name of its variable.
+fn split_name(statement: &str) -> Result<(&str, &str), String> {
+    let exported = statement.strip_prefix("export").filter(|rest| rest.starts_with([' ', '\t']));
+    let statement = exported.unwrap_or(statement);
+    // Compose does not take the end of the file for the end of a name.
+    let end = statement.find(['=', ':', '\n']).ok_or("a name without a value needs a line break after it")?;
+
+    let name = statement[..end].trim();
+    if !name.chars().all(|c| c.is_alphanumeric() || "_.-[]".contains(c)) {
+        return Err("expected NAME=VALUE".to_owned());
+    }
+    Ok((name, &statement[end..]))
+}
+
+/// Splits a text behind the value at its start. The value still has its references, and `$$` for a literal `$`.
+fn split_value(text: &str) -> Result<(String, &str), String> {
+    let Some(quote) = text.chars().next().filter(|first| ['"', '\''].contains(first)) else {
+        let (line, rest) = text.split_once('\n').unwrap_or((text, ""));
+        return Ok((line.split(" #").next().unwrap_or(line).trim_end().to_owned(), rest));
+    };
+
+    let mut value = String::new();
+    let mut rest = text[1..].chars();
+    loop {
+        match rest.next().ok_or("the closing quote is missing")? {
+            c if c == quote => return Ok((value, rest.as_str())),
+            '$' if quote == '\'' => value.push_str("$$"),
+            '\\' => {
+                let (meaning, length) = escape(quote, rest.as_str());
+                value.push_str(&meaning);
+                rest = rest.as_str()[length..].chars();
+            }
+            c => value.push(c),
+        }
+    }
+}
+
+/// Returns the meaning of a backslash between quotes, and the number of following bytes that belong to it.
+fn escape(quote: char, after: &str) -> (String, usize) {
+    let octal = after.strip_prefix('0').and_then(|digits| u8::from_str_radix(digits.get(..3)?, 8).ok());
+    if let Some(code) = octal.filter(|_| quote == '"') {
+        return (char::from(code).to_string(), "0123".len());
+    }
+    let meaning = match (quote, after.chars().next().unwrap_or_default()) {
+        ('\'', '\'') => "'",
+        ('\'', '\\') => "\\\\",
+        ('"', '"') => "\"",
+        ('"', '\\') => "\\",
+        ('"', '$') => "$$",
+        ('"', 'a') => "\x07",
+        ('"', 'b') => "\x08",
+        ('"', 'f') => "\x0c",
+        ('"', 'n') => "\n",
+        ('"', 'r') => "\r",
+        ('"', 't') => "\t",
+        ('"', 'v') => "\x0b",
+        _ => return ("\\".to_owned(), 0),
+    };
+    (meaning.to_owned(), 1)
 }
 
 /// Formats a line of an env file.
 pub fn line(name: &str, value: &str, may_quote: bool) -> String {
     if may_quote && value.contains(['$', '#', '"', '\'', ' ', ';', '\\', '\n']) {
-        if value.contains(['\'', '\n']) {
+        if value.contains(['\'', '\n']) || value.ends_with('\\') {
             let escaped = value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
-            return format!("{name}=\"{}\"\n", escaped.replace('$', "$$"));
+            return format!("{name}=\"{}\"\n", escaped.replace('$', "\\$"));
         }
         return format!("{name}='{value}'\n");
     }
@@ -71,58 +175,79 @@ pub fn line(name: &str, value: &str, may_quote: bool) -> String {
 /// Maximum depth of references in default values.
 const MAX_NESTING: usize = 16;
 
-/// Replaces `$NAME`, `${NAME}`, `${NAME:-default}` and their variants, and `$$`. A variable that has neither a value nor
-/// a default stays as `${NAME}`: it may be set where the containers are started.
-pub(crate) fn interpolate(text: &str, look_up: &dyn Fn(&str) -> Option<String>) -> String {
-    interpolate_nested(text, look_up, MAX_NESTING)
+/// Maximum size of all values that references insert into a project.
+const MAX_INSERTED_BYTES: usize = 16 * 1024 * 1024;
+
+type LookUp<'a> = &'a dyn Fn(&str) -> Option<String>;
+
+/// Replaces the references in the files of one project.
+#[derive(Default)]
+pub(crate) struct References {
+    /// Variables that had neither a value nor a default.
+    pub unset: RefCell<BTreeSet<String>>,
+    inserted_bytes: Cell<usize>,
 }
 
-/// Replaces references like [`interpolate`]. Defaults can contain references too, up to a depth of `levels`.
-fn interpolate_nested(text: &str, look_up: &dyn Fn(&str) -> Option<String>, levels: usize) -> String {
-    if levels == 0 {
-        return text.to_owned();
+impl References {
+    /// Replaces `$NAME`, `${NAME}`, `${NAME:-default}` and their variants, and `$$`. A variable that has neither a value nor
+    /// a default stays as `${NAME}`: it may be set where the containers are started.
+    pub(crate) fn replace(&self, text: &str, look_up: LookUp<'_>) -> Result<String, String> {
+        self.replace_nested(text, look_up, 0)
     }
 
-    let mut out = String::new();
-    let mut rest = text;
-    while let Some((before, after)) = rest.split_once('$') {
-        out.push_str(before);
-        let (reference, after_reference) = match closing_brace(after) {
-            Some(end) => (&after[1..end], &after[end + 1..]),
-            None => after.split_at(name_length(after)),
-        };
+    /// Replaces the references in a text that is inside `depth` other references.
+    fn replace_nested(&self, text: &str, look_up: LookUp<'_>, depth: usize) -> Result<String, String> {
+        let mut out = String::new();
+        let mut rest = text;
+        while let Some((before, after)) = rest.split_once('$') {
+            out.push_str(before);
+            let (reference, after_reference) = match closing_brace(after) {
+                Some(end) => (&after[1..end], &after[end + 1..]),
+                None if after.starts_with(|c: char| c.is_ascii_digit()) => ("", after),
+                None => after.split_at(name_length(after)),
+            };
 
-        if reference.is_empty() {
-            // `$$` stands for `$`, and a `$` without a name stays.
-            out.push('$');
-            rest = after.strip_prefix('$').unwrap_or(after);
-        } else {
-            out.push_str(&resolve(reference, look_up, levels));
-            rest = after_reference;
+            if reference.is_empty() {
+                // `$$` stands for `$`, and a `$` without a name stays.
+                out.push('$');
+                rest = after.strip_prefix('$').unwrap_or(after);
+            } else {
+                out.push_str(&self.resolve(reference, look_up, depth)?);
+                rest = after_reference;
+            }
         }
+        Ok(out + rest)
     }
-    out + rest
-}
 
-/// Returns the text that replaces a reference, which is given without `$` and braces: `NAME`, or `NAME:-default`.
-fn resolve(reference: &str, look_up: &dyn Fn(&str) -> Option<String>, levels: usize) -> String {
-    let (name, modifier) = reference.split_at(name_length(reference));
-    // With a colon, an empty value counts as not set.
-    let (value, modifier) = match modifier.strip_prefix(':') {
-        Some(modifier) => (look_up(name).filter(|value| !value.is_empty()), modifier),
-        None => (look_up(name), modifier),
-    };
+    /// Returns the text that replaces a reference, which is given without `$` and braces: `NAME`, or `NAME:-default`.
+    fn resolve(&self, reference: &str, look_up: LookUp<'_>, depth: usize) -> Result<String, String> {
+        if depth == MAX_NESTING {
+            return Err(format!("references are limited to {MAX_NESTING} levels of default values"));
+        }
+        let (name, modifier) = reference.split_at(name_length(reference));
+        // With a colon, an empty value counts as not set.
+        let (value, modifier) = match modifier.strip_prefix(':') {
+            Some(modifier) => (look_up(name).filter(|value| !value.is_empty()), modifier),
+            None => (look_up(name), modifier),
+        };
+        self.inserted_bytes.set(self.inserted_bytes.get() + value.as_ref().map_or(0, String::len));
+        if self.inserted_bytes.get() > MAX_INSERTED_BYTES {
+            return Err(format!("references expand to more than {} MiB", MAX_INSERTED_BYTES >> 20));
+        }
 
-    let nested = |text: &str| interpolate_nested(text, look_up, levels - 1);
-    let unresolved = |text: &str| format!("${{{text}}}");
-    match modifier.split_at_checked(1) {
-        None => value.unwrap_or_else(|| unresolved(reference)),
-        Some(("-", default)) => value.unwrap_or_else(|| nested(default)),
-        Some(("+", replacement)) if value.is_some() => nested(replacement),
-        Some(("+", _)) => String::new(),
-        // `?` marks a required variable, and is followed by an error message.
-        Some(("?", _)) => value.unwrap_or_else(|| unresolved(name)),
-        Some(_) => unresolved(reference),
+        match (modifier.split_at_checked(1), value) {
+            (None | Some(("-" | "?", _)), Some(value)) => Ok(value),
+            (Some(("-", text)), None) | (Some(("+", text)), Some(_)) => {
+                self.replace_nested(text, look_up, depth + 1)
+            }
+            (Some(("+", _)), None) => Ok(String::new()),
+            // `?` marks a required variable, and is followed by an error message.
+            (None | Some(("?", _)), None) => {
+                self.unset.borrow_mut().insert(name.to_owned());
+                Ok(format!("${{{name}}}"))
+            }
+            (Some(_), _) => Ok(format!("${{{reference}}}")),
+        }
     }
 }
 
@@ -161,20 +286,56 @@ mod tests {
             ("$${file:/s:key} 5$", "${file:/s:key} 5$"),
             ("$NONE ${NONE:?set it} ${file:/s:key}", "${NONE} ${NONE} ${file:/s:key}"),
         ] {
-            assert_eq!(interpolate(text, &look_up), expected);
+            assert_eq!(References::default().replace(text, &look_up).unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn env_file_is_read_like_in_compose() {
+        let outer = Variables::from([("OUTER".to_owned(), "o".to_owned())]);
+        for (text, expected) in [
+            ("A='one\n two' # c\n", "one\n two"),
+            ("export A : -1\r\n", "-1"),
+            ("OUTER\nNONE\nA=$OUTER$1", "o$1"),
+            (r#"A="pa\$word \t \x \\ \" \0101""#, "pa$word \t \\x \\ \" A"),
+            (r"A='a\'b\\ \n $OUTER'", r"a'b\\ \n $OUTER"),
+            ("# B='\nB=\"b\" A=a#$B #c", "a#b"),
+        ] {
+            assert_eq!(parse_for_compose(text, &outer).unwrap()["A"], expected, "{text}");
+        }
+
+        assert_eq!(parse_for_compose("OUTER\nNONE\n", &outer).unwrap(), outer);
+        assert_eq!(parse_raw("# A=1\n A=\"$B\" #c\r\n", &outer)["A"], "\"$B\" #c");
+    }
+
+    #[test]
+    fn refused_env_file_names_the_line() {
+        let nested = |levels| format!("\nA={}1{}", "${V:-".repeat(levels), "}".repeat(levels));
+        assert!(parse_for_compose(&nested(MAX_NESTING), &Variables::new()).is_ok());
+
+        for (text, expected) in [
+            ("A=1\nB=\"x\n".to_owned(), "line 2: the closing quote"),
+            ("A=1\n\nB C=1".to_owned(), "line 3: expected NAME=VALUE"),
+            ("A".to_owned(), "line 1: a name without a value"),
+            (nested(MAX_NESTING + 1), "line 2: references are limited"),
+            (format!("A=a\n{}", "A=$A$A\n".repeat(40)), "line 25: references expand"),
+        ] {
+            let error = parse_for_compose(&text, &Variables::new()).unwrap_err();
+            assert!(error.starts_with(expected), "{error}");
         }
     }
 
     proptest::proptest! {
         #[test]
-        fn quoted_value_is_read_back(value in "[a-c$#{}:'\"\\\\ ;\u{e9}]{0,10}[a-c]") {
-            let read = parse_for_compose(&line("A", &value, true), &Variables::new());
-            proptest::prop_assert_eq!(&read["A"], &value);
+        fn quoted_value_is_read_back(value in "[a-c$#{}:'\"\\\\ ;\n\u{e9}]{0,10}") {
+            let text = line("A", &value, true);
+            proptest::prop_assert_eq!(&parse_for_compose(&text, &Variables::new()).unwrap()["A"], &value);
+            proptest::prop_assert_eq!(&parse(&text)["A"], &value);
         }
 
         #[test]
         fn any_text_can_be_parsed(text in "[aA=$#{}:'\"\\\\ \n+?\u{e9}-]{0,30}") {
-            parse_for_compose(&text, &parse(&text));
+            let _ = parse_for_compose(&text, &parse(&text));
         }
     }
 }

@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-pub use crate::compose::{ComposeDocument, Service};
+pub use crate::compose::{ComposeDocument, Service, ServiceEnvFile};
 use crate::env_file::Variables;
 use crate::file::{self, NotText, ReadError};
 use crate::{compose, properties};

@@ -1,18 +1,19 @@
-//! Compose file for the time after the migration: the operator's file with the controllers, and without ZooKeeper
+//! Compose file for the time after the migration: the operator's own text with the controllers, and without ZooKeeper
 //! unless another service needs it.
 //!
 //! It takes the place of that file, so the project, its volumes, relative paths and `${NAME}` references stay the same.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 
-use kr_text::env_file::{Variables, parse_for_compose};
+use kr_kafka::secrets::is_secret_name;
+use kr_text::env_file::{self, Variables};
 use kr_text::settings_file::Service;
-use kr_text::yaml::{self, Layout};
 use serde_json::{Value, json};
 
-use super::overrides::append;
+use super::environment::{NodeEnvironment, escaped};
+use super::file_editor::FileEditor;
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
 use crate::deployment::service::{mounts, names, services, zookeeper_services};
@@ -20,78 +21,151 @@ use crate::deployment::zookeeper_users::ZooKeeperUsers;
 
 /// Name of the file in the folder.
 pub const FINAL_FILE: &str = "compose.final.yml";
+/// Ending of the env files with the secrets that stay out of the final file.
+pub const SECRETS_ENDING: &str = ".secrets.env";
 
-const HEADER: &str = "# Kafka without ZooKeeper. After the migration, copy this file over your Compose file: its directory determines\n\
-    # the project, the volumes and the relative paths.\n";
-/// Fields whose content is text, even if it looks like a number or a boolean.
-const TEXT_FIELDS: [&str; 6] = ["environment", "labels", "args", "options", "driver_opts", "annotations"];
-/// Fields for which some releases of Compose accept no string.
-const NUMBER_FIELDS: [&str; 12] = [
-    "retries",
-    "replicas",
-    "max_attempts",
-    "parallelism",
-    "soft",
-    "hard",
-    "nofile",
-    "nproc",
-    "memlock",
-    "target",
-    "priority",
-    "scale",
-];
+/// Fields in which a service names other services.
+const REFERENCES: [&str; 3] = ["depends_on", "links", "volumes_from"];
+/// Fields that the migration may change in the service of a node, besides the references.
+const OF_NODES: [&str; 4] = ["environment", "env_file", "ports", "volumes"];
+
+/// Compose file for the time after the migration.
+#[derive(Debug)]
+pub struct FinalFile {
+    /// Content of [`FINAL_FILE`].
+    pub text: String,
+    /// Edits that the operator must make before using it. The text starts with them.
+    pub manual_edits: Vec<String>,
+}
+
+/// Node with its variables after the migration.
+struct FinalNode<'a> {
+    node: &'a ComposeNode,
+    environment: NodeEnvironment<'a>,
+    /// Variables that get an env file in the folder.
+    secrets: Variables,
+}
+
+impl FinalNode<'_> {
+    fn secrets_file(&self) -> Option<String> {
+        (!self.secrets.is_empty()).then(|| format!("{}{SECRETS_ENDING}", self.node.name))
+    }
+}
 
 impl ComposeProject {
-    /// Returns the final file, with the variables of the env files in the folder.
+    /// Returns the env files for new variables with secrets, by their name in the folder. Such a variable can be a
+    /// login for the controllers that contains a password from one of the operator's env files.
     ///
     /// # Errors
-    /// An env file cannot be read.
-    pub fn final_file(&self, folder: &Path) -> io::Result<String> {
-        let mut document = self.document.written.clone();
-        // Extension fields hold anchors, which are expanded by now.
-        remove_names(&mut document, |field| field.starts_with("x-"));
-
-        for node in &self.nodes {
-            let Some((source, stage)) = node.source.service().zip(node.stage_in(Stage::Finalize)) else {
-                continue;
-            };
-            let variables = parse_for_compose(
-                &kr_text::file::read(&folder.join(node.env_file(stage)))?,
-                &Variables::new(),
-            );
-
-            document["services"][&node.service] = source.written.clone();
-            self.add_service(&mut document, node);
-            let service = &mut document["services"][&node.service];
-            remove_names(service, |field| field == "env_file");
-            service["environment"] = variables
-                .iter()
-                .map(|(name, value)| (name.as_str(), as_written(source, name, value)))
-                .collect();
-            self.depend_on_controllers(service, node);
-        }
-
-        self.remove_zookeeper(&mut document);
-        restore_types(&mut document);
-        Ok(format!("{HEADER}{}", yaml::to_string(&document, Layout::Editable)))
+    /// An env file of the folder cannot be read.
+    pub fn secret_files(&self, folder: &Path) -> io::Result<BTreeMap<String, String>> {
+        let content = |secrets: &Variables| {
+            secrets.iter().map(|(name, value)| env_file::line(name, value, true)).collect()
+        };
+        let nodes = self.final_nodes(folder)?;
+        Ok(nodes.iter().filter_map(|node| Some((node.secrets_file()?, content(&node.secrets)))).collect())
     }
 
-    /// Makes a broker stop before the controllers, which its controlled shutdown needs.
-    fn depend_on_controllers(&self, service: &mut Value, node: &ComposeNode) {
-        if node.is_controller {
-            return;
+    /// Returns the final file. `folder` is an absolute path, and contains the env files and [`Self::secret_files`].
+    ///
+    /// # Errors
+    /// One of these files cannot be read.
+    pub fn final_file(&self, folder: &Path) -> io::Result<FinalFile> {
+        let nodes = self.final_nodes(folder)?;
+        let original = FileEditor::new(&self.document, self.document.text.clone())
+            .ok_or_else(|| io::Error::other(format!("cannot read {} again", self.document.path.display())))?;
+
+        let mut editor = original.clone();
+        let mut manual_edits = Vec::new();
+        for node in &nodes {
+            manual_edits.extend(self.add_fields(&mut editor, node, folder));
         }
-        for controller in self.nodes.iter().filter(|other| other.is_new) {
-            if service["depends_on"].is_object() {
-                service["depends_on"][&controller.service] = json!({"condition": "service_started"});
-            } else {
-                append(&mut service["depends_on"], json!(controller.service));
+        change_variables(&mut editor, &nodes);
+        manual_edits.extend(self.remove_zookeeper(&mut editor));
+
+        for node in &nodes {
+            manual_edits.extend(
+                editor.service(&node.node.service).into_iter().flat_map(|new| wrong_variables(node, new)),
+            );
+        }
+        let changed = original.services.iter().filter(|old| self.has_side_effects(old, &editor));
+        manual_edits.extend(changed.map(|service| {
+            format!("service {} shares text with a node: restore its settings from your file", service.name)
+        }));
+
+        let mut text = editor.text;
+        if !manual_edits.is_empty() {
+            let list: String = manual_edits.iter().map(|edit| format!("# - {edit}\n")).collect();
+            text.insert_str(0, &format!("# Make these edits before you use this file:\n{list}"));
+        }
+        // Reading the file has replaced the line ends of Windows.
+        if kr_text::file::read_bytes(&self.document.path).is_ok_and(|bytes| bytes.contains(&b'\r')) {
+            text = text.replace('\n', "\r\n");
+        }
+        Ok(FinalFile { text, manual_edits })
+    }
+
+    fn final_nodes(&self, folder: &Path) -> io::Result<Vec<FinalNode<'_>>> {
+        let mut nodes = Vec::new();
+        for node in &self.nodes {
+            let Some(stage) = node.stage_in(Stage::Finalize) else { continue };
+            let environment = NodeEnvironment::read(node, stage, folder)?;
+            nodes.push(FinalNode { node, secrets: environment.secrets(node.is_new), environment });
+        }
+        Ok(nodes)
+    }
+
+    /// Adds the service of a new controller, or the new list items of another node. Returns the edits that failed.
+    fn add_fields(&self, editor: &mut FileEditor<'_>, last: &FinalNode<'_>, folder: &Path) -> Vec<String> {
+        let FinalNode { node, environment, secrets } = last;
+        let mut items = node.added_items();
+        items.extend(
+            last.secrets_file().map(|name| ("env_file", self.path_in_project(&folder.join(name)).into())),
+        );
+        let mut failed = Vec::new();
+
+        if node.is_new {
+            let mut fields = environment.fields();
+            fields.environment.retain(|name, _| !secrets.contains_key(name));
+            let service = self.new_controller(node, fields, items);
+            for (section, name, value) in
+                [("services", &node.service, service), ("volumes", &node.volume(), json!({}))]
+            {
+                if editor.declare(section, name, &value).is_none() {
+                    failed.push(format!("add to {section}: {name}: {value}"));
+                }
+            }
+            return failed;
+        }
+
+        // A broker must stop before the controllers, which its controlled shutdown needs.
+        let controllers = self.nodes.iter().filter(|other| other.is_new && !node.is_controller);
+        items.extend(controllers.map(|controller| ("depends_on", json!(controller.service))));
+        let brokers = self.nodes.iter().filter(|other| !other.is_controller);
+        let brokers: Vec<&str> = brokers.map(|broker| broker.service.as_str()).collect();
+        for (field, item) in items {
+            let group = if field == "depends_on" { &brokers[..] } else { &[node.service.as_str()] };
+            if editor
+                .add_item(&node.service, field, &item, &json!({"condition": "service_started"}), group)
+                .is_none()
+            {
+                failed.push(format!("add to {field} of service {}: {item}", node.service));
             }
         }
+        failed
+    }
+
+    /// Returns a path for the operator's file. It is relative if it is in the directory of that file.
+    fn path_in_project(&self, path: &Path) -> String {
+        let directory = self.document.path.parent().and_then(|directory| directory.canonicalize().ok());
+        let relative = directory.and_then(|directory| path.strip_prefix(directory).ok());
+        escaped(
+            &relative.map_or_else(|| path.to_owned(), |path| Path::new(".").join(path)).display().to_string(),
+        )
     }
 
     /// Returns the services of ZooKeeper. If the brokers reach them through the host, their image identifies them.
-    pub(super) fn zookeepers(&self) -> BTreeSet<&str> {
+    pub(crate) fn zookeepers(&self) -> BTreeSet<&str> {
         let servers = self.nodes.iter().flat_map(|node| zookeeper_services(&node.source));
         let named: BTreeSet<&str> = servers.map(|server| server.name).collect();
 
@@ -118,80 +192,130 @@ impl ComposeProject {
     }
 
     /// Removes the services of ZooKeeper, the references to them, and the declarations of volumes that only they use.
-    /// If ZooKeeper stays, only the nodes lose their references.
-    fn remove_zookeeper(&self, document: &mut Value) {
-        let zookeepers = self.zookeepers();
+    /// If ZooKeeper stays, only the nodes lose their references. Returns the edits that failed.
+    fn remove_zookeeper(&self, editor: &mut FileEditor<'_>) -> Vec<String> {
+        let zookeepers = Vec::from_iter(self.zookeepers());
         let is_zookeeper =
-            |reference: &str| reference.split(':').next().is_some_and(|name| zookeepers.contains(name));
+            |reference: &str| reference.split(':').next().is_some_and(|name| zookeepers.contains(&name));
         let is_kept = self.keeps_zookeeper();
-        for (service_name, service) in document["services"].as_object_mut().into_iter().flatten() {
-            if is_kept && self.nodes.iter().all(|node| node.service != *service_name) {
-                continue;
-            }
-            for field in ["depends_on", "links", "volumes_from"] {
-                let Some(references) = service.get_mut(field) else { continue };
-                remove_names(references, is_zookeeper);
-                if names(references).is_empty() {
-                    remove_names(service, |name| name == field);
+        let mut users: Vec<&str> = services(&self.document).map(|(name, _)| name.as_str()).collect();
+        users.retain(|name| !is_kept || self.is_node(name));
+
+        let mut failed = Vec::new();
+        for service in users.iter().filter(|name| !is_zookeeper(name)) {
+            for field in REFERENCES {
+                if editor.remove_items(service, field, &is_zookeeper, &users).is_none() {
+                    failed
+                        .push(format!("remove {} from {field} of service {service}", zookeepers.join(", ")));
                 }
             }
         }
         if is_kept {
+            return failed;
+        }
+
+        if editor.undeclare("services", &zookeepers).is_none() {
+            failed.push(format!("remove from services: {}", zookeepers.join(", ")));
+            return failed;
+        }
+        let volumes = zookeepers.iter().flat_map(|name| mounts(&self.document.services[*name]));
+        for volume in volumes.filter_map(|mount| mount.source) {
+            let mut in_use = editor.services.iter().flat_map(|service| mounts(&service.fields));
+            if in_use.all(|mount| mount.source != Some(volume)) {
+                // A directory of the host has no declaration, and an unused one does no harm.
+                editor.undeclare("volumes", &[volume]);
+            }
+        }
+        failed
+    }
+
+    fn is_node(&self, service: &str) -> bool {
+        self.nodes.iter().any(|node| node.service == service)
+    }
+
+    /// Returns true if the edits changed more in a service than the migration needs.
+    fn has_side_effects(&self, old: &Service, editor: &FileEditor<'_>) -> bool {
+        let Some(new) = editor.service(&old.name) else { return false };
+        let is_node = self.is_node(&old.name);
+        let zookeepers = self.zookeepers();
+        let essence = |service: &Service| {
+            let mut fields = service.fields.as_object().cloned().unwrap_or_default();
+            fields.retain(|name, _| {
+                !(REFERENCES.contains(&name.as_str()) || is_node && OF_NODES.contains(&name.as_str()))
+            });
+            let references = REFERENCES.iter().flat_map(|field| names(&service.fields[*field]));
+            let others = references.filter(|reference| {
+                let name = reference.split(':').next().unwrap_or(reference);
+                !(zookeepers.contains(name) || is_node && self.is_node(name))
+            });
+            (fields, others.map(str::to_owned).collect::<BTreeSet<_>>())
+        };
+        essence(old) != essence(new) || !is_node && old.variables != new.variables
+    }
+}
+
+/// Gives the existing nodes their final variables.
+fn change_variables(editor: &mut FileEditor<'_>, nodes: &[FinalNode<'_>]) {
+    let existing = || nodes.iter().filter(|last| !last.node.is_new);
+    let group: Vec<&str> = existing().map(|last| last.node.service.as_str()).collect();
+
+    // An edit of one node also reaches those that inherit from it, so the next round corrects them.
+    for _ in 0..=group.len() {
+        let before = editor.text.clone();
+        for last in existing() {
+            let Some(service) = editor.service(&last.node.service) else { continue };
+            let changes = last.environment.changes_from(&service.variables);
+            // New entries come first, so that a removal does not leave `environment` empty.
+            let (new, unwanted): (Vec<_>, Vec<_>) = changes.iter().partition(|(_, value)| value.is_some());
+            for (name, value) in new.into_iter().chain(unwanted) {
+                change_variable(editor, last, name, value.as_ref(), &group);
+            }
+        }
+        if editor.text == before {
             return;
         }
+    }
+}
 
-        remove_names(&mut document["services"], is_zookeeper);
-        if let Some(volumes) = document.get_mut("volumes") {
-            remove_names(volumes, |volume| {
-                let has_volume =
-                    |service: &Value| mounts(service).iter().any(|mount| mount.source == Some(volume));
-                let mut users =
-                    services(&self.document).filter(|(_, service)| has_volume(service)).peekable();
-                users.peek().is_some() && users.all(|(name, _)| is_zookeeper(name))
-            });
+/// Sets or removes a variable. [`wrong_variables`] reports a failure.
+fn change_variable(
+    editor: &mut FileEditor<'_>,
+    last: &FinalNode<'_>,
+    name: &str,
+    value: Option<&Value>,
+    group: &[&str],
+) {
+    let service = &last.node.service;
+    match value {
+        // The entry hides the value in the env file with the secrets.
+        Some(_) if last.secrets.contains_key(name) => editor.delete_variable(service, name, group),
+        Some(value) => {
+            editor.set_variable(service, name, value);
         }
-    }
-}
-
-/// Removes keys from a map, or names from a list.
-fn remove_names(field: &mut Value, is_removed: impl Fn(&str) -> bool) {
-    match field {
-        Value::Object(map) => map.retain(|name, _| !is_removed(name)),
-        Value::Array(list) => list.retain(|entry| !entry.as_str().is_some_and(&is_removed)),
-        _ => {}
-    }
-}
-
-/// Returns the value of a variable for a Compose file. An unchanged one keeps its references, which may stand for secrets.
-fn as_written(service: &Service, name: &str, value: &str) -> Value {
-    let environment = &service.written["environment"];
-    let listed = names(environment).into_iter().rev().find_map(|entry| match entry.strip_prefix(name)? {
-        "" => Some(Value::Null),
-        rest => rest.strip_prefix('=').map(Value::from),
-    });
-    let is_unchanged = service.variables.get(name).is_some_and(|own| own == value);
-    environment
-        .get(name)
-        .cloned()
-        .or(listed)
-        .filter(|_| is_unchanged)
-        .unwrap_or_else(|| value.replace('$', "$$").into())
-}
-
-/// Turns the booleans and numbers of a Compose file, which were read as strings, back into their types.
-pub(super) fn restore_types(value: &mut Value) {
-    if let Some(list) = value.as_array_mut() {
-        list.iter_mut().for_each(restore_types);
-    }
-    for (name, field) in value.as_object_mut().into_iter().flatten() {
-        let typed = field.as_str().and_then(|text| text.parse::<Value>().ok());
-        match typed {
-            Some(flag @ Value::Bool(_)) if name != "command" && name != "entrypoint" && name != "test" => {
-                *field = flag
+        None => {
+            editor.delete_variable(service, name, group);
+            if editor.service(service).is_some_and(|service| service.variables.contains_key(name)) {
+                editor.set_variable(service, name, &Value::Null);
             }
-            Some(number @ Value::Number(_)) if NUMBER_FIELDS.contains(&name.as_str()) => *field = number,
-            _ if TEXT_FIELDS.contains(&name.as_str()) => {}
-            _ => restore_types(field),
         }
     }
+}
+
+/// Returns an edit for each variable of an edited service that is not as planned.
+fn wrong_variables(last: &FinalNode<'_>, edited: &Service) -> Vec<String> {
+    let service = &edited.name;
+    let edit = |(name, value): (String, Option<Value>)| match value {
+        None if last.environment.is_set_outside(&name) => {
+            format!("delete {name} from .env and from your shell, or Compose passes it to service {service}")
+        }
+        None => format!("remove {name} from the environment of service {service}"),
+        Some(_) if last.secrets.contains_key(&name) => {
+            format!("give service {service} the value of {name} in {}{SECRETS_ENDING}", last.node.name)
+        }
+        Some(_) if is_secret_name(&name) => {
+            format!("give service {service} the value of {name} in its last env file")
+        }
+        Some(value) => format!("add to the environment of service {service}: {name}: {value}"),
+    };
+    last.environment.changes_from(&edited.variables).into_iter().map(edit).collect()
 }

@@ -2,13 +2,18 @@
 //!
 //! They are made from the operator's file ([`crate::deployment`]) and the settings of the phases ([`crate::config`]).
 
+mod environment;
+mod file_editor;
 mod final_file;
 mod overrides;
 mod project;
+mod yaml_edit;
 
-pub use final_file::FINAL_FILE;
+pub use final_file::{FINAL_FILE, FinalFile, SECRETS_ENDING};
 pub use overrides::override_path;
 pub use project::{ComposeNode, ComposeProject};
 
+#[cfg(test)]
+mod file_tests;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -1,23 +1,30 @@
 //! Override file of each phase, which Compose merges into the operator's file.
 //!
-//! An override replaces the whole environment of a node by its env file. A merge could not remove a variable, and the
-//! checks read the same env file.
+//! An override has only the variables that its phase sets or removes, and leaves the others to Compose. The override
+//! for a rollback is empty.
 
+use std::io;
 use std::path::Path;
 
+use kr_text::yaml::tree::OVERRIDE;
 use kr_text::yaml::{self, Layout};
 use serde_json::{Value, json};
 
+use super::environment::{EnvironmentFields, NodeEnvironment};
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
-use crate::deployment::service::{Mount, entries, log_directories, mounts, names, zookeeper_services};
+use crate::deployment::service::{
+    Mount, Storage, entries, log_directories, mounts, names, zookeeper_services,
+};
+
+/// Ending of a field that gets the tag `!override`, which a JSON value cannot hold.
+const REPLACING: &str = "_replacing";
 
 /// Fields that a new controller takes from a broker. The others name one container, or suit only a broker.
-const INHERITED: [&str; 13] = [
+const INHERITED: [&str; 12] = [
     "image",
     "platform",
     "restart",
-    "profiles",
     "network_mode",
     "extra_hosts",
     "dns",
@@ -35,59 +42,54 @@ pub fn override_path(stage: Stage) -> String {
 }
 
 impl ComposeProject {
-    /// Returns the override with all nodes as they run at the end of a phase. `folder` is an absolute path.
-    pub fn override_file(&self, stage: Stage, folder: &str) -> String {
-        let mut document = json!({});
+    /// Returns the override with all nodes as they run at the end of a phase.
+    ///
+    /// # Errors
+    /// An env file in the folder cannot be read.
+    pub fn override_file(&self, stage: Stage, folder: &Path) -> io::Result<String> {
+        let mut document = json!({"services": {}});
         for node in &self.nodes {
             let Some(own_stage) = node.stage_in(stage) else { continue };
-            self.add_service(&mut document, node);
+            let environment = NodeEnvironment::read(node, own_stage, folder)?;
+            if !node.is_new {
+                document["services"][&node.service] = changed_fields(node, &environment);
+                continue;
+            }
 
-            let service = &mut document["services"][&node.service];
-            service["environment"] = json!({});
-            service["env_file"] =
-                json!([format!("{folder}/{}", node.env_file(own_stage)).replace('$', "$$")]);
+            let mut service = self.new_controller(node, environment.fields(), node.added_items());
             let links = self.zookeeper_links(node);
-            if node.is_new && !links.is_empty() && stage != Stage::Finalize {
+            if !links.is_empty() && stage != Stage::Finalize {
                 service["links"] = json!(links);
             }
+            document["services"][&node.service] = service;
+            document["volumes"][node.volume()] = json!({});
         }
 
-        // A JSON value cannot hold the tags of YAML.
-        let text = yaml::to_string(&document, Layout::Editable)
-            .replace("\n    environment: ", "\n    environment: !reset ")
-            .replace("\n    env_file: ", "\n    env_file: !override ");
-        format!("# Override for phase {}. It needs Docker Compose 2.24.4 or newer.\n{text}", stage.phase())
+        let mut text = yaml::to_string(&document, Layout::Editable);
+        for field in ["environment", "env_file"] {
+            text = text.replace(&format!("\n    {field}{REPLACING}:"), &format!("\n    {field}: {OVERRIDE}"));
+        }
+        let remark = match stage {
+            Stage::Rollback => "Your file alone has these settings.",
+            _ => "It needs Docker Compose 2.24.4 or newer. Null removes a variable.",
+        };
+        Ok(format!("# Override for phase {}. {remark}\n{text}", stage.phase()))
     }
 
-    /// Adds what a node needs besides its environment and its service in the operator's file.
-    pub(super) fn add_service(&self, document: &mut Value, node: &ComposeNode) {
-        if node.is_new {
-            let volume = format!("{}-data", node.name);
-            document["services"][&node.service] = self.new_controller(node, &volume);
-            if !document["volumes"].is_object() {
-                document["volumes"] = json!({});
-            }
-            document["volumes"][&volume] = json!({});
-        }
-
-        let service = &mut document["services"][&node.service];
-        if let Some(port) = &node.port {
-            append(&mut service["ports"], json!(port));
-        }
-        let config = Path::new(node.image.config_directory);
-        if node.image.keeps_settings() && mounts(service).iter().all(|mount| mount.target != config) {
-            // The image fills an empty directory at each start.
-            let mount =
-                json!({"type": "tmpfs", "target": node.image.config_directory, "tmpfs": {"mode": 0o1777}});
-            append(&mut service["volumes"], mount);
-        }
-    }
-
-    fn new_controller(&self, node: &ComposeNode, volume: &str) -> Value {
-        let broker = node.source.service().expect("a node with an image has a service");
+    /// Returns the service of a new controller. `items` are added to its lists.
+    pub(super) fn new_controller(
+        &self,
+        node: &ComposeNode,
+        variables: EnvironmentFields,
+        items: Vec<(&str, Value)>,
+    ) -> Value {
+        let broker = node.service_in_file();
         let inherited =
             INHERITED.into_iter().filter_map(|field| Some((field, broker.written.get(field)?.clone())));
         let mut service: Value = inherited.collect();
+        if let Some(profiles) = self.profiles() {
+            service["profiles"] = profiles;
+        }
 
         // Only root and the user of the image can write to a new volume.
         if broker.fields["user"]
@@ -102,7 +104,7 @@ impl ComposeProject {
 
         let is_in_data_volume = Path::new(&node.directory).starts_with(node.image.data_volume);
         let target = if is_in_data_volume { node.image.data_volume } else { &node.directory };
-        service["volumes"] = json!([format!("{volume}:{target}")]);
+        service["volumes"] = json!([format!("{}:{target}", node.volume())]);
         for (written, resolved) in
             entries(&broker.written["volumes"]).iter().zip(entries(&broker.fields["volumes"]))
         {
@@ -110,8 +112,27 @@ impl ComposeProject {
                 append(&mut service["volumes"], written.clone());
             }
         }
-        super::final_file::restore_types(&mut service);
+
+        if !variables.env_file.is_empty() {
+            service["env_file"] = variables.env_file.into();
+        }
+        items.into_iter().for_each(|(field, item)| append(&mut service[field], item));
+        service["environment"] = variables.environment.into();
         service
+    }
+
+    /// Returns the profiles with which a controller runs whenever a broker does, or `None` if it must always run.
+    fn profiles(&self) -> Option<Value> {
+        let mut all = Vec::new();
+        for node in self.nodes.iter().filter(|node| !node.is_controller) {
+            let own = entries(&node.service_in_file().written["profiles"]);
+            if own.is_empty() {
+                return None;
+            }
+            all.retain(|profile| !own.contains(profile));
+            all.extend_from_slice(own);
+        }
+        Some(all.into())
     }
 
     /// Returns the network that a broker shares with ZooKeeper. A controller listens on one address, so it joins only one.
@@ -133,11 +154,50 @@ impl ComposeProject {
     }
 }
 
+/// Returns the fields that an override merges into the existing service of a node.
+fn changed_fields(node: &ComposeNode, environment: &NodeEnvironment<'_>) -> Value {
+    let mut service = json!({});
+    let changes = environment.changes_from(&environment.service.variables);
+    if changes.iter().any(|(name, value)| value.is_none() && environment.is_set_outside(name)) {
+        // A merge cannot remove such a variable.
+        let fields = environment.fields();
+        service[format!("env_file{REPLACING}")] = fields.env_file.into();
+        service[format!("environment{REPLACING}")] = fields.environment.into();
+    } else {
+        service["environment"] =
+            Value::Object(changes.into_iter().map(|(name, value)| (name, value.into())).collect());
+    }
+
+    node.added_items().into_iter().for_each(|(field, item)| append(&mut service[field], item));
+    service
+}
+
 impl ComposeNode {
+    /// Returns the name of the volume of a new controller.
+    pub(super) fn volume(&self) -> String {
+        format!("{}-data", self.name)
+    }
+
+    /// Returns the items that the lists of the node's service need, each with the name of its list.
+    pub(super) fn added_items(&self) -> Vec<(&'static str, Value)> {
+        let mut items = Vec::from_iter(self.port.as_ref().map(|port| ("ports", json!(port))));
+
+        let config = self.image.config_directory;
+        let own_mounts = if self.is_new { Vec::new() } else { mounts(&self.service_in_file().fields) };
+        let is_emptied = own_mounts
+            .iter()
+            .any(|mount| mount.target == Path::new(config) && mount.storage == Storage::Temporary);
+        if self.image.keeps_settings() && !is_emptied {
+            // The image fills an empty directory at each start.
+            items.push(("volumes", json!({"type": "tmpfs", "target": config, "tmpfs": {"mode": 0o1777}})));
+        }
+        items
+    }
+
     /// Returns the phase whose settings the node has at the end of a phase, or `None` if no override applies to it.
     pub(super) fn stage_in(&self, stage: Stage) -> Option<Stage> {
         match (self.is_controller, stage) {
-            (true, Stage::Rollback) | (false, Stage::Controllers) => None,
+            (_, Stage::Rollback) | (false, Stage::Controllers) => None,
             (true, Stage::Migrate | Stage::Kraft) => Some(Stage::Controllers),
             (false, Stage::Finalize) => Some(Stage::Kraft),
             _ => Some(stage),
@@ -155,6 +215,6 @@ impl ComposeNode {
 }
 
 /// Adds an entry to a list, which may be absent.
-pub(super) fn append(list: &mut Value, entry: Value) {
+fn append(list: &mut Value, entry: Value) {
     *list = entries(list).iter().cloned().chain([entry]).collect();
 }

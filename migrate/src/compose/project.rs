@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use kr_kafka::image::Image;
 use kr_kafka::properties::Properties;
-use kr_text::settings_file::ComposeDocument;
+use kr_text::settings_file::{ComposeDocument, Service};
 
 use crate::config::effective::broker_id;
 use crate::config::{File, Files, Stage, Voter};
@@ -156,6 +156,11 @@ impl ComposeNode {
         own.is_some_and(|service| {
             storage(&service.fields, self.image.declared_volumes, &self.directory) == Storage::Lasting
         })
+    }
+
+    /// Returns the service of the node in the operator's file. For a new controller, that of its broker.
+    pub(super) fn service_in_file(&self) -> &Service {
+        self.source.service().expect("a node with an image has a service")
     }
 
     /// Returns the path of the node's env file for a phase, relative to the folder.

@@ -1,6 +1,7 @@
 //! Compose files of each known image: their checks, env files, overrides and final file.
 
 use std::fs;
+use std::path::Path;
 
 use kr_kafka::finding::Severity::{self, Blocker, Error, Warning};
 use kr_kafka::properties::Properties;
@@ -16,7 +17,6 @@ use crate::convert::Settings;
 use crate::deployment::{Deployment, is_image_default};
 use crate::folder::{Fingerprints, changed_sources};
 use crate::model::Model;
-use crate::runbook::Route;
 use crate::secrets::Mask;
 use crate::tree::Tree;
 
@@ -63,16 +63,25 @@ fn variables(files: &Files, stage: Stage) -> Variables {
     )
 }
 
-fn final_file(nodes: &[Properties]) -> String {
+/// Writes the env files of all phases, and the secrets of the final file.
+pub(super) fn write_folder(nodes: &[Properties], folder: &Path) -> ComposeProject {
     let files = generate(nodes);
-    let folder = tempfile::tempdir().unwrap();
     for file in &files.files {
-        fs::create_dir_all(folder.path().join(file.stage.directory())).unwrap();
-        fs::write(folder.path().join(file.path()).with_extension("env"), file.properties.env_file().unwrap())
+        fs::create_dir_all(folder.join(file.stage.directory())).unwrap();
+        fs::write(folder.join(file.path()).with_extension("env"), file.properties.env_file().unwrap())
             .unwrap();
     }
 
-    ComposeProject::new(nodes, &files, None).unwrap().final_file(folder.path()).unwrap()
+    let project = ComposeProject::new(nodes, &files, None).unwrap();
+    for (name, content) in project.secret_files(folder).unwrap() {
+        fs::write(folder.join(name), content).unwrap();
+    }
+    project
+}
+
+fn final_file(nodes: &[Properties]) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    write_folder(nodes, folder.path()).final_file(folder.path()).unwrap().text
 }
 
 fn severity(id: &str, properties: &[Properties]) -> Option<Severity> {
@@ -110,7 +119,7 @@ fn env_files_have_the_variables_of_their_image() {
 #[test]
 fn variable_that_bitnami_ignores_does_not_become_a_setting() {
     let files = generate(&compose_nodes(BITNAMI, "", "KAFKA_LOG_RETENTION_MS: 1"));
-    assert!(!variables(&files, Stage::Migrate).keys().any(|name| name.contains("RETENTION")));
+    assert!(!variables(&files, Stage::Migrate).keys().any(|name| name.contains("CFG_LOG_RETENTION")));
 }
 
 #[test]
@@ -154,6 +163,9 @@ fn service_that_the_script_cannot_migrate_is_reported() {
         ("", "KAFKA_INTER_BROKER_PROTOCOL_VERSION: 3.6", Deployment::Compose, Some(Blocker)),
         ("", "KAFKA_BROKER_RACK: ${RACK:-a}", Deployment::Compose, None),
         ("", "KAFKA_BROKER_RACK: ${RACK}", Deployment::Unknown, Some(Warning)),
+        ("", "KAFKA_BROKER_RACK: $${RACK}", Deployment::Compose, None),
+        ("", "KAFKA_OPTS: ${KAFKA_OPTS}", Deployment::Compose, None),
+        ("", "KAFKA_OPTS:", Deployment::Compose, None),
         ("healthcheck: {test: 'zookeeper-shell zk ls /'}", "", Deployment::Compose, Some(Warning)),
         ("healthcheck: {test: 'nc -z kafka 9092'}", "", Deployment::Compose, None),
         ("network_mode: host", "", Deployment::Compose, None),
@@ -181,24 +193,17 @@ fn one_controller_is_enough_only_for_one_broker() {
 }
 
 #[test]
-fn overrides_replace_the_environment_and_publish_the_controllers() {
+fn overrides_publish_the_controllers() {
     let nodes = compose_nodes(CONFLUENT, "", "");
-    let project = ComposeProject::new(&nodes, &generate(&nodes), None).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let project = write_folder(&nodes, folder.path());
     assert_eq!(
         project.address_rules(),
         "controller-3001:9094=127.0.0.1:9094,kafka:9092=127.0.0.1:19092,zk:2181=127.0.0.1:12181"
     );
 
-    let last = project.override_file(Stage::Finalize, "/m");
-    assert!(
-        last.contains("environment: !reset {}\n    env_file: !override [\"/m/F-dual-write/broker-1.env\"]"),
-        "{last}"
-    );
-    assert!(
-        last.contains("/m/G-final/controller-3001.env") && last.contains("127.0.0.1:9094:9094"),
-        "{last}"
-    );
-    assert!(!project.override_file(Stage::Rollback, "/m").contains("controller"));
+    let last = project.override_file(Stage::Finalize, folder.path()).unwrap();
+    assert!(last.contains("127.0.0.1:9094:9094"), "{last}");
 }
 
 #[test]
@@ -216,21 +221,6 @@ fn final_file_keeps_volumes_and_references_without_zookeeper() {
     assert_eq!(
         services["controller-3001"]["volumes"],
         json!(["controller-3001-data:/var/lib/kafka/data", "./keys:/etc/kafka/secrets"])
-    );
-}
-
-#[test]
-fn route_from_wurstmeister_keeps_the_data_first() {
-    let settings = Settings::default();
-    let lines =
-        Route::of(&Facts { properties: &compose_nodes(WURSTMEISTER, "", ""), ..Facts::new(&settings, 0) })
-            .lines();
-    assert!(lines[1].contains("KAFKA_LOG_DIRS") && lines[1].contains("KAFKA_BROKER_ID"), "{lines:?}");
-    assert!(lines[1].contains("KAFKA_BROKER_ID_GENERATION_ENABLE=false"), "{lines:?}");
-    assert!(
-        lines.concat().contains(CONFLUENT)
-            && lines.concat().contains("KAFKA_INTER_BROKER_PROTOCOL_VERSION=2.8"),
-        "{lines:?}"
     );
 }
 

@@ -8,6 +8,9 @@ use super::{Cluster, Instruction, remark};
 use crate::compose::{FINAL_FILE, override_path};
 use crate::config::Stage;
 
+/// Time for a controlled shutdown. By default, Compose kills a broker after 10 seconds.
+const STOP_SECONDS: u32 = 300;
+
 impl Cluster<'_> {
     fn compose_file(&self) -> Option<String> {
         Some(operand(&self.access.compose.as_ref()?.document.path.display().to_string()))
@@ -27,11 +30,24 @@ impl Cluster<'_> {
         let file = self.compose_file()?;
         let final_file = operand(&format!("{}/{FINAL_FILE}", self.directory));
         let project = self.access.compose.as_ref()?;
-        let action = if project.keeps_zookeeper() { "apply it" } else { "remove ZooKeeper" };
         let renaming = renaming_advice(&project.document.path).unwrap_or_default();
+
+        // Commands name their services, which activates their profiles and spares the containers of other files.
+        let zookeepers: Vec<String> = project.zookeepers().into_iter().map(operand).collect();
+        let removal = if project.keeps_zookeeper() || zookeepers.is_empty() {
+            String::new()
+        } else {
+            format!(
+                "remove ZooKeeper: `docker compose -f {file} rm --stop --force {}`; then ",
+                zookeepers.join(" ")
+            )
+        };
+        let nodes: Vec<String> = project.nodes.iter().map(|node| operand(&node.service)).collect();
         Some(remark(format!(
-            "keep a copy of your file, and replace it: `cp {final_file} {file}`; then {action}, which may restart all \
-            nodes at once: `docker compose -f {file} up -d --remove-orphans`{renaming}"
+            "{removal}keep a copy of your file, and replace it: `cp {final_file} {file}`; make the edits at its top, if it \
+            lists any; then apply it, which may restart all nodes at once: \
+            `docker compose -f {file} up -d --no-deps -t {STOP_SECONDS} {}`{renaming}",
+            nodes.join(" ")
         )))
     }
 }

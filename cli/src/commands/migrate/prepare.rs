@@ -5,7 +5,7 @@ use std::path::Path;
 
 use kr_client::file_lock::UpdateLock;
 use kr_kafka::finding::Severity;
-use kr_migrate::compose::{ComposeProject, FINAL_FILE, override_path};
+use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, override_path};
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::deployment::Deployment;
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
@@ -213,10 +213,10 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     }
 
     if has_begun && let Some(project) = &planner.cluster(model).access.compose {
-        // The overrides have absolute paths, and the folder may have moved.
+        // The user may have edited the env files.
         write_overrides(&mut folder, Some(project), context)?;
     }
-    write_services(&mut folder, &planner)?;
+    write_services(&mut folder, &planner, context)?;
     write_rollback(&mut folder, &planner, model, context)?;
 
     let inputs = read_stored_inputs(&folder, zookeeper, context).await?;
@@ -319,13 +319,27 @@ fn use_copy_of_zk_config(folder: &mut Folder, files: &Files, context: &Context) 
 }
 
 /// Writes the final Compose file or the example services, and removes those of an earlier layout.
-fn write_services(folder: &mut Folder, planner: &Planner<'_>) -> Result<(), CliError> {
+fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Context) -> Result<(), CliError> {
     let names = folder.stored.files.keys();
-    let mut unused: Vec<String> = names.filter(|name| name.starts_with(SERVICES)).cloned().collect();
+    let mut unused: Vec<String> =
+        names.filter(|name| name.starts_with(SERVICES) || name.ends_with(SECRETS_ENDING)).cloned().collect();
     let cluster = planner.cluster(None);
     if let Some(project) = &cluster.access.compose {
-        let failed = |error| CliError::failed("cannot read the env files of the migration").caused_by(error);
-        folder.write(FINAL_FILE, project.final_file(&folder.path).map_err(failed)?.as_bytes())?;
+        let directory = folder.absolute(context);
+        for (name, content) in project.secret_files(&directory).map_err(unreadable_env_file)? {
+            folder.write(&name, content.as_bytes())?;
+            context.note(&format!(
+                "note: {FINAL_FILE} needs the secrets in {name}; keep that file, but not in version control"
+            ));
+            unused.retain(|other| *other != name);
+        }
+
+        let file = project.final_file(&directory).map_err(unreadable_env_file)?;
+        folder.write(FINAL_FILE, file.text.as_bytes())?;
+        for edit in &file.manual_edits {
+            context
+                .warn(&format!("warning: after the migration, {FINAL_FILE} needs an edit by hand: {edit}"));
+        }
         return unused.iter().try_for_each(|name| folder.retire(name));
     }
 
@@ -335,6 +349,10 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>) -> Result<(), CliE
         folder.write(&path, content.as_bytes())?;
     }
     unused.iter().try_for_each(|name| folder.retire(name))
+}
+
+fn unreadable_env_file(error: std::io::Error) -> CliError {
+    CliError::failed("cannot read the env files of the migration").caused_by(error)
 }
 
 /// Writes the script of the rollback, and stores the addresses that it uses.
@@ -442,11 +460,14 @@ fn write_overrides(
     project: Option<&ComposeProject>,
     context: &Context,
 ) -> Result<(), CliError> {
-    let directory = folder.absolute(context).display().to_string();
+    folder.stored.applied.clear();
     if let Some(project) = project {
         for stage in Stage::ALL {
-            folder.write(&override_path(stage), project.override_file(stage, &directory).as_bytes())?;
+            let text =
+                project.override_file(stage, &folder.absolute(context)).map_err(unreadable_env_file)?;
+            folder.write(&override_path(stage), text.as_bytes())?;
         }
+        folder.record_applied_files()?;
     } else if folder.has_overrides() {
         Stage::ALL.into_iter().try_for_each(|stage| folder.retire(&override_path(stage)))?;
         folder.retire(FINAL_FILE)?;

@@ -62,6 +62,9 @@ pub(super) struct Stored {
     pub sources: Fingerprints,
     /// Fingerprints of the generated files as they were generated, by their path in the folder.
     pub files: Fingerprints,
+    /// Fingerprints of the env files from which the overrides were made, with the user's edits.
+    #[serde(skip_serializing_if = "Fingerprints::is_empty")]
+    pub applied: Fingerprints,
 }
 
 /// Folder of a migration.
@@ -354,7 +357,7 @@ impl Folder {
             let evidence = format!("uses the files in {}", self.stored.directory.display());
             outdated.push(Symptom::of(PLAN, evidence).with_fix("run `kr migrate prepare` again"));
         }
-        outdated.extend(self.unmerged_files());
+        outdated.extend(self.unmerged_files().chain(self.unapplied_files()));
         Ok(OpenFolder { folder: self.clone(), files, sources, outdated })
     }
 }

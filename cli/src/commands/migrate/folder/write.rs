@@ -8,7 +8,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use kr_kafka::finding::Symptom;
-use kr_migrate::folder::fingerprint;
+use kr_migrate::config::Stage;
+use kr_migrate::folder::{Fingerprints, fingerprint};
 
 use super::{FILE, Folder, VERSION};
 use crate::commands::prelude::*;
@@ -65,6 +66,31 @@ impl Folder {
         let text = toml_edit::ser::to_string_pretty(&self.stored)
             .map_err(|error| CliError::failed("cannot store the inputs").caused_by(error))?;
         write(&self.path.join(FILE), format!("{HEADER}{text}").as_bytes())
+    }
+
+    /// Records the env files from which the overrides were just made. The override for a rollback uses none.
+    ///
+    /// Returns an error if one cannot be read.
+    pub fn record_applied_files(&mut self) -> Result<(), CliError> {
+        let mut applied = Fingerprints::new();
+        for (_, name) in
+            self.node_files().filter(|(stage, name)| *stage != Stage::Rollback && name.ends_with(".env"))
+        {
+            applied.extend(fingerprint_of(&self.path.join(name))?.map(|found| (name.clone(), found)));
+        }
+        self.stored.applied = applied;
+        Ok(())
+    }
+
+    /// Returns the env files that were edited after the overrides were made.
+    pub(super) fn unapplied_files(&self) -> impl Iterator<Item = Symptom> {
+        let edited = self.stored.applied.iter().filter(|(name, applied)| {
+            !fingerprint_of(&self.path.join(name)).is_ok_and(|found| found.as_ref() == Some(*applied))
+        });
+        edited.map(|(name, _)| {
+            Symptom::of(name, "has changes that the overrides lack")
+                .with_fix("run `kr migrate prepare` again")
+        })
     }
 
     /// Warns about each file that has a new version beside it.

@@ -1,0 +1,243 @@
+//! Overrides and final files of projects with env files, references, anchors and `extends`.
+
+use std::fs;
+
+use kr_kafka::properties::Properties;
+use kr_text::document::yaml_values;
+use kr_text::env_file::Variables;
+use kr_text::file::ReadError;
+use kr_text::settings_file::{Service, SettingsFile};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::tests::write_folder;
+use super::{ComposeProject, FinalFile};
+use crate::config::Stage;
+
+const HEAD: &str = "services:
+  zk: {image: zookeeper}
+  kafka:
+    image: confluentinc/cp-kafka:7.9.2
+";
+const ENVIRONMENT: &str = "    environment:
+      KAFKA_BROKER_ID: 1
+      KAFKA_ZOOKEEPER_CONNECT: zk:2181
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://kafka:9092
+";
+const ENV_FILE: &str =
+    "KAFKA_BROKER_ID=1\nKAFKA_ZOOKEEPER_CONNECT=zk:2181\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:9092\n";
+
+/// Directory with `compose.yml`, other files, and the folder of a migration.
+struct Prepared {
+    directory: TempDir,
+    project: ComposeProject,
+}
+
+fn read(compose: &str, others: &[(&str, &str)]) -> Result<(TempDir, Vec<Properties>), ReadError> {
+    let directory = tempfile::tempdir().unwrap();
+    for (name, text) in others.iter().chain(&[("compose.yml", compose)]) {
+        fs::write(directory.path().join(name), text).unwrap();
+    }
+    let file = SettingsFile::read_with_services(&directory.path().join("compose.yml"), &Variables::new())?;
+    Ok((directory, Properties::nodes_in(file)?))
+}
+
+impl Prepared {
+    fn new(compose: &str, others: &[(&str, &str)]) -> Self {
+        let (directory, nodes) = read(compose, others).unwrap();
+        Self { project: write_folder(&nodes, &directory.path().join("m")), directory }
+    }
+
+    fn override_text(&self, stage: Stage) -> String {
+        self.project.override_file(stage, &self.directory.path().join("m")).unwrap()
+    }
+
+    fn override_of(&self, stage: Stage, service: &str) -> Value {
+        yaml_values(&self.override_text(stage)).unwrap()[0]["services"][service].clone()
+    }
+
+    fn final_file(&self) -> FinalFile {
+        self.project.final_file(&self.directory.path().join("m")).unwrap()
+    }
+
+    /// Returns a service of the final file, which must need no edit by hand.
+    fn final_service(&self, name: &str) -> Service {
+        let FinalFile { text, manual_edits } = self.final_file();
+        assert!(manual_edits.is_empty(), "{text}");
+        let services = self.project.document.services_with_text(&text).unwrap();
+        services.into_iter().find(|service| service.name == name).unwrap()
+    }
+}
+
+#[test]
+fn override_has_only_the_variables_of_its_phase() {
+    let compose = format!("{HEAD}    env_file: k.env\n    environment: {{KAFKA_OPTS: '$${{A}}'}}\n");
+    let prepared = Prepared::new(&compose, &[("k.env", ENV_FILE)]);
+
+    let broker = prepared.override_of(Stage::Kraft, "kafka");
+
+    let environment = broker["environment"].as_object().unwrap();
+    assert_eq!(broker.as_object().unwrap().len(), 1, "{broker}");
+    assert_eq!(environment.get("KAFKA_ZOOKEEPER_CONNECT"), Some(&Value::Null));
+    assert!(
+        !environment.contains_key("KAFKA_OPTS") && !environment.contains_key("KAFKA_ADVERTISED_LISTENERS")
+    );
+    assert_eq!(yaml_values(&prepared.override_text(Stage::Rollback)).unwrap(), [json!({"services": {}})]);
+}
+
+#[test]
+fn override_takes_an_edit_of_an_env_file() {
+    let prepared = Prepared::new(&format!("{HEAD}{ENVIRONMENT}"), &[]);
+    let path = prepared.directory.path().join("m/C-brokers/broker-1.env");
+    fs::write(&path, fs::read_to_string(&path).unwrap() + "ADDED='a$b'\n").unwrap();
+
+    assert_eq!(prepared.override_of(Stage::Migrate, "kafka")["environment"]["ADDED"], "a$$b");
+}
+
+#[test]
+fn variable_of_dot_env_is_removed_without_copying_the_others() {
+    let dot_env = format!("{ENV_FILE}KAFKA_SSL_KEY_PASSWORD=hidden\n");
+    let prepared = Prepared::new(&format!("{HEAD}    env_file: .env\n"), &[(".env", &dot_env)]);
+
+    let text = prepared.override_text(Stage::Finalize);
+    let last = prepared.final_file();
+
+    assert!(text.contains("env_file: !override []") && text.contains("${KAFKA_SSL_KEY_PASSWORD}"), "{text}");
+    assert!(
+        !text.contains("ZOOKEEPER") && !text.contains("hidden") && !last.text.contains("hidden"),
+        "{text}"
+    );
+    assert!(last.text.contains("# - delete KAFKA_ZOOKEEPER_CONNECT from .env"), "{}", last.text);
+}
+
+#[test]
+fn secrets_of_env_files_stay_out_of_the_final_file() {
+    let secrets = r#"KAFKA_SSL_KEY_PASSWORD=hidden
+KAFKA_LISTENER_NAME_IN_PLAIN_SASL_JAAS_CONFIG='org.apache.kafka.common.security.plain.PlainLoginModule required \
+  username="admin" password="hidden" user_admin="hidden";'
+"#;
+    let sasl = "      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: IN:SASL_PLAINTEXT
+      KAFKA_INTER_BROKER_LISTENER_NAME: IN
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+      KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: PLAIN
+    env_file: k.env
+";
+    let prepared = Prepared::new(
+        &format!("{HEAD}{}{sasl}", ENVIRONMENT.replace("PLAINTEXT", "IN")),
+        &[("k.env", secrets)],
+    );
+
+    assert!(!prepared.final_file().text.contains("hidden"));
+    for name in ["kafka", "controller-3001"] {
+        let service = prepared.final_service(name);
+        assert_eq!(service.written["env_file"][0], "k.env");
+        assert!(
+            service.variables["KAFKA_LISTENER_NAME_CONTROLLER_PLAIN_SASL_JAAS_CONFIG"].contains("hidden")
+        );
+    }
+}
+
+#[test]
+fn final_file_keeps_every_line_that_the_migration_does_not_change() {
+    let compose = format!(
+        "# Caf\u{e9}\n{HEAD}{ENVIRONMENT}      KAFKA_LOG_RETENTION_MS: 10_000 # short
+
+  # The shop
+  app:
+    environment: {{DEBUG: True, V: 1.10}}
+    volumes: [{{type: tmpfs, target: /t, tmpfs: {{mode: 01777}}}}]
+    command: |
+      run"
+    );
+    for compose in [compose.clone() + "\n", compose.replace('\n', "\r\n") + "\r\n"] {
+        let prepared = Prepared::new(&compose, &[]);
+
+        let text = prepared.final_file().text;
+
+        let mut new_lines = text.split_inclusive('\n');
+        let mut kept =
+            compose.split_inclusive('\n').filter(|line| !line.contains("zk") && !line.contains("BROKER_ID"));
+        assert!(kept.all(|line| new_lines.any(|new| new == line)), "{text}");
+        assert_eq!(prepared.final_service("controller-3001").variables["KAFKA_LOG_RETENTION_MS"], "10000");
+    }
+}
+
+#[test]
+fn final_file_edits_each_layout_of_a_broker() {
+    let anchored = format!("x-env: &env\n{}", ENVIRONMENT.replace("    environment:\n", ""));
+    let list: String = ENV_FILE.lines().map(|line| format!("    - {line}\n")).collect();
+    let base =
+        format!("services:\n  base:\n    depends_on: {{zk: {{condition: service_started}}}}\n{ENVIRONMENT}");
+    for (before, fields) in [
+        (String::new(), format!("    environment:\n{list}    depends_on:\n    - zk\n")),
+        (
+            String::new(),
+            format!("    environment: {}\n    links: [zk]\n", json!(Vec::from_iter(ENV_FILE.lines()))),
+        ),
+        (String::new(), "    env_file: k.env\n    environment:\n".to_owned()),
+        (String::new(), "    extends: {file: base.yml, service: base}\n".to_owned()),
+        (anchored.clone(), "    environment: *env\n".to_owned()),
+        (anchored, "    environment:\n      <<: *env\n".to_owned()),
+        (format!("x-kafka: &kafka\n    depends_on: [zk]\n{ENVIRONMENT}"), "    <<: *kafka\n".to_owned()),
+    ] {
+        let prepared =
+            Prepared::new(&format!("{before}{HEAD}{fields}"), &[("k.env", ENV_FILE), ("base.yml", &base)]);
+
+        let broker = prepared.final_service("kafka");
+
+        assert_eq!(broker.variables["KAFKA_NODE_ID"], "1", "{fields}");
+        assert!(!broker.variables.contains_key("KAFKA_ZOOKEEPER_CONNECT"), "{fields}");
+        assert_eq!(
+            crate::deployment::service::names(&broker.fields["depends_on"]),
+            ["controller-3001"],
+            "{fields}"
+        );
+    }
+}
+
+#[test]
+fn anchor_in_the_service_of_zookeeper_moves_to_its_next_user() {
+    let head = HEAD.replace("{image: zookeeper}", "{image: zookeeper, logging: &log {driver: local}}");
+    let prepared =
+        Prepared::new(&format!("{head}{ENVIRONMENT}    logging: *log\n  app: {{logging: *log}}\n"), &[]);
+
+    assert_eq!(prepared.final_service("app").fields["logging"]["driver"], "local");
+    assert!(!prepared.final_file().text.contains("zk"));
+}
+
+#[test]
+fn other_service_that_inherits_from_a_broker_is_named() {
+    let tool = "  tool: {extends: kafka, environment: {KAFKA_ZOOKEEPER_CONNECT: ignored}}\n";
+    let edits = Prepared::new(&format!("{HEAD}{ENVIRONMENT}{tool}"), &[]).final_file().manual_edits;
+    assert!(matches!(&edits[..], [edit] if edit.starts_with("service tool")), "{edits:?}");
+}
+
+#[test]
+fn parts_that_only_compose_can_merge_are_refused() {
+    let chain = |levels| {
+        (0..levels).map(|level| format!("  s{level}: {{extends: s{}}}\n", level + 1)).collect::<String>()
+            + &format!("  s{levels}: {{}}\n")
+    };
+    for (rest, expected) in [
+        ("---\nservices: {}\n".to_owned(), Some("line 10: a second YAML document")),
+        ("---\n# nothing\n".to_owned(), None),
+        ("  b: {extends: zk, environment: {A: !reset null}}\n".to_owned(), Some("line 9: a tag inside")),
+        ("  b: {extends: zk, ports: !reset [], environment: !override {A: 1}}\n".to_owned(), None),
+        (chain(17), Some("limited to 16 levels")),
+        (chain(16), None),
+    ] {
+        let error =
+            read(&format!("{HEAD}{ENVIRONMENT}{rest}"), &[]).err().map(|error| error.source.to_string());
+        assert_eq!(error.is_some(), expected.is_some(), "{error:?}");
+        assert!(error.as_ref().zip(expected).is_none_or(|(error, part)| error.contains(part)), "{error:?}");
+    }
+}
+
+#[test]
+fn override_file_with_a_tag_is_noticed() {
+    for (service, is_noticed) in [("kafka", true), ("zk", false)] {
+        let other = format!("services:\n  {service}:\n    ports: !override []\n");
+        let (_, nodes) = read(&format!("{HEAD}{ENVIRONMENT}"), &[("compose.override.yml", &other)]).unwrap();
+        assert_eq!(nodes[0].service().unwrap().unmerged_file.is_some(), is_noticed);
+    }
+}
