@@ -272,3 +272,19 @@ fn dry_run_of_a_file_checks_it_and_names_the_next_command() {
     let old = Offline::with_image("confluentinc/cp-kafka:6.2.0");
     assert_eq!(kr(&["migrate", "dry-run", &old.path("compose.yml")]).code, 3);
 }
+
+#[test]
+fn dry_run_of_a_compose_file_answers_with_its_route_and_leads_to_prepare() {
+    let cluster = Offline::with_image("confluentinc/cp-kafka:7.5.0");
+    let file = cluster.path("compose.yml");
+    fs::write(&file, cluster.read("compose.yml") + "  zk: {image: zookeeper}\n").expect("it is writable");
+
+    let ran = kr(&["migrate", "dry-run", &file]);
+
+    for part in ["127.0.0.1:2181:2181", "image: confluentinc/cp-kafka:7.9.2", "up -d --no-deps -t 300 north"]
+    {
+        assert!(ran.stdout.contains(part), "{part}: {}", ran.page());
+    }
+    let next = format!("prepare migration --properties {file} --zookeeper 127.0.0.1:2181`");
+    assert!(ran.stderr.contains(&next), "{}", ran.page());
+}

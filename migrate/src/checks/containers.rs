@@ -3,17 +3,17 @@
 use std::path::Path;
 
 use kr_kafka::finding::{Severity, Symptom};
-use kr_kafka::image::{IMAGES, Image, Vendor};
+use kr_kafka::image::{Image, Vendor};
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::Service;
 
 use super::software::LAST_LINE;
 use super::{Check, Facts, Input, Rule, some};
+use crate::config::inner_listener::InnerListener;
 use crate::config::{PROTOCOL_VERSION, Voter};
-use crate::deployment::inner_listener::InnerListener;
 use crate::deployment::service::{
-    Storage, is_container_name, log_directories, mounts, published_listeners, service_at, storage,
-    uses_host_network, variable_name, zookeeper_services,
+    MissingPort, Storage, is_container_name, log_directories, misplaced_volume, missing_zookeeper_port,
+    published_listeners, service_at, storage, uses_host_network, zookeeper_services,
 };
 use crate::deployment::zookeeper_users::{ZooKeeperUsers, names_server};
 use crate::deployment::{Deployment, has_image_of, unmanageable};
@@ -26,8 +26,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "F08",
         severity: Severity::Blocker,
         title: "the data of a container is not in a lasting volume",
-        fix: "stop the service, save the data with `docker compose cp -a SERVICE:DIRECTORY ./SERVICE-data`, give the copy to the \
-            user of the image, mount it at DIRECTORY, and start the service",
+        fix: "move it into a named volume before any container is replaced; the route of `kr migrate dry-run` has the commands",
         rule: Rule {
             step: Step::Prepare,
             needs: &[Input::Properties],
@@ -51,8 +50,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "F10",
         severity: Severity::Blocker,
         title: "the new controller cannot reach a broker from its own container",
-        fix: "set these variables in the service, and apply them with `docker compose up -d` once its data is in a volume; \
-            clients keep their address",
+        fix: "set these variables, which keep the address of the clients; the route of `kr migrate dry-run` has the commands",
         rule: Rule {
             step: Step::Prepare,
             needs: &[Input::Properties],
@@ -106,32 +104,30 @@ fn doubtful_data(node: &Properties, service: &Service) -> Option<Symptom> {
         }
         None => return None,
     };
-    Some(Symptom::of(&node.name, evidence).at(Severity::Warning))
+    let fix = "make sure that the data is in a named volume or on the host, before any container is replaced";
+    Some(Symptom::of(&node.name, evidence).at(Severity::Warning).with_fix(fix))
 }
 
 fn lost_directory(node: &Properties, service: &Service, image: &Image, directory: &str) -> Option<Symptom> {
     let symptom =
         |problem: &str| Symptom::of(&node.name, format!("{directory} (user {}) {problem}", image.user));
     if image.vendor == Vendor::Wurstmeister && node.get("log.dirs").is_none() {
-        let fix = "set KAFKA_LOG_DIRS to the directory that `docker compose exec SERVICE sh -c 'echo /kafka/kafka-logs-$HOSTNAME'` prints";
-        return Some(symptom("is named after the container, so the next one starts empty").with_fix(fix));
+        return Some(symptom("is named after the container, so the next one starts empty"));
     }
 
     let storage = storage(&service.fields, image.declared_volumes, directory);
-    let is_for_data = |path: &Path| IMAGES.iter().any(|other| path == Path::new(other.data_volume));
-    let unused =
-        mounts(&service.fields).into_iter().find(|mount| mount.source.is_some() && is_for_data(mount.target));
-    match (storage, unused) {
+    match (storage, misplaced_volume(&service.fields)) {
         (Storage::Lasting, _) => None,
-        (_, Some(mount)) => {
-            let fix = "if the data is in that volume, point the variable for log.dirs at it; otherwise stop the service, copy the \
-                data there with `docker compose cp`, and mount the volume at the log directory";
-            Some(symptom(&format!("is outside the volume at {}", mount.target.display())).with_fix(fix))
+        (_, Some(volume)) => {
+            let fix = "if the data is in that volume, point the variable for log.dirs at it; otherwise move it with the \
+                commands in the route of `kr migrate dry-run`";
+            Some(symptom(&format!("is outside the volume at {}", volume.display())).with_fix(fix))
         }
         (Storage::Temporary, None) => Some(symptom("is lost when the migration replaces the container")),
         (Storage::Anonymous, None) => Some(
             symptom("is in an anonymous volume: the script keeps it, `docker compose down` does not")
-                .at(Severity::Warning),
+                .at(Severity::Warning)
+                .with_fix("stop the project only with `docker compose stop`"),
         ),
     }
 }
@@ -140,8 +136,7 @@ fn unreachable_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
     for node in given(facts) {
         let Some(repair) = InnerListener::missing_from(node) else { continue };
-        let variables =
-            repair.settings.iter().map(|(key, value)| format!("{}={value}", variable_name(node, key)));
+        let variables = repair.settings.iter().map(|(key, value)| format!("{}={value}", node.spelling(key)));
         let variables = variables.collect::<Vec<_>>().join(" ");
 
         let mut evidence =
@@ -219,9 +214,11 @@ fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom>
     let Some(first) = servers.first() else { return Vec::new() };
     let subject = format!("service {}", first.name);
     let mut found = Vec::new();
-    if servers.iter().all(|server| server.address_on_host.is_none()) {
-        let fix = "give the address of its container to --zookeeper; or publish the port, once its data is in a volume";
-        found.push(Symptom::of(&subject, "publishes no client port on the host").with_fix(fix));
+    if let Some(MissingPort { entry, .. }) = missing_zookeeper_port(broker) {
+        let fix =
+            "add that line once its data is in a volume; or give the address of its container to --zookeeper";
+        let evidence = format!("publishes no client port on the host, which needs ports: [\"{entry}\"]");
+        found.push(Symptom::of(&subject, evidence).with_fix(fix));
     }
 
     if !users.kafka_tools.is_empty() {

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_kafka::image::Vendor;
+use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 use kr_maps::CollectMap;
 
@@ -100,6 +102,9 @@ fn old(facts: &Facts<'_>) -> Vec<Symptom> {
         if facts.is_patch_unknown && facts.release == Some(named) {
             symptom.evidence = format!("run {}.{}, with an unknown patch release", named.major, named.minor);
         }
+        if let Some(fix) = fix_for_images(facts, release) {
+            symptom.fix = Some(fix);
+        }
         if release.line() > BRIDGE.line() {
             found.push(symptom.with_fix("migrate with Kafka 3.9: newer releases cannot use ZooKeeper"));
         } else if release < BRIDGE {
@@ -121,6 +126,17 @@ fn old(facts: &Facts<'_>) -> Vec<Symptom> {
     found
 }
 
+/// Returns the fix for an old release in a Compose file. It names no release that the vendor has not published.
+fn fix_for_images(facts: &Facts<'_>, release: Release) -> Option<&'static str> {
+    let image = facts.sources.iter().chain(facts.properties).find_map(Properties::known_image)?;
+    if release.line() < BRIDGE.line() {
+        return Some("change the image; the route of `kr migrate dry-run` has the lines and the commands");
+    }
+    matches!(image.vendor, Vendor::Bitnami | Vendor::Debezium).then_some(
+        "this vendor has no newer image of Kafka 3.9; it can migrate, so keep it, and rehearse first",
+    )
+}
+
 /// The releases that a node may run.
 fn lines(node: &KafkaNode) -> &'static str {
     match node.oldest_release().line() {
@@ -140,7 +156,10 @@ fn known_bugs(facts: &Facts<'_>) -> Vec<Symptom> {
             // Bugs without a fix in any release have their own checks.
             if let Some(fixed) = bug.fixed_in(release) {
                 let evidence = format!("{}; {release} has this bug, {fixed} does not", bug.harm);
-                found.push(Symptom::of(bug.issues, evidence));
+                found.push(Symptom {
+                    fix: fix_for_images(facts, release),
+                    ..Symptom::of(bug.issues, evidence)
+                });
             }
         }
     }

@@ -32,6 +32,7 @@ mod draft;
 pub mod effective;
 mod from_dynamic;
 mod image_stores;
+pub(crate) mod inner_listener;
 mod jaas_files;
 pub(crate) mod kafka2;
 pub(crate) mod kerberos_rules;
@@ -600,7 +601,5 @@ fn version(brokers: &[&Properties], default: &str) -> Result<String, ConfigError
     }
 }
 
-#[cfg(test)]
-mod image_tests;
 #[cfg(test)]
 mod tests;

@@ -3,7 +3,7 @@
 //! The unit of a node is on its machine, so the script reads it. A Compose file is an input, so this module reads its
 //! services. It starts nothing.
 
-pub(crate) mod inner_listener;
+pub(crate) mod images;
 pub(crate) mod service;
 pub(crate) mod zookeeper_users;
 
@@ -106,11 +106,12 @@ pub(crate) fn unmanageable(node: &Properties) -> Option<Symptom> {
     if let Some(file) = &service.unmerged_file {
         return reason(format!("it also depends on {}", file.display()), MERGE_FILES);
     }
-    let mut values = service.variables.values().chain(&service.image);
-    if let Some(name) = values.find_map(|value| unset_variable(value)) {
+    // Compose makes such a reference empty. A broker that restarts with an empty setting may fail, or change.
+    let mut values = node.entries().map(|(_, value)| value).chain(service.image.as_deref());
+    if let Some(name) = values.find_map(|value| service.document.unset_variable_in(value)) {
         return reason(
             format!("the variable {name} is not set"),
-            "export it, or set it in .env beside the Compose file",
+            "export it, or set it in .env beside the Compose file; its value may be empty",
         );
     }
     let Some(image) = node.known_image().filter(|image| image.cluster_id_variable.is_some()) else {
@@ -131,10 +132,4 @@ pub(crate) fn unmanageable(node: &Properties) -> Option<Symptom> {
         format!("its settings are in the volume at {}", config.target.display()),
         "move the settings into variables, and remove that volume",
     )
-}
-
-/// Returns the name in the first `${NAME}` of a value. The placeholders of Kafka have a colon.
-fn unset_variable(value: &str) -> Option<&str> {
-    let mut names = value.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
-    names.find(|name| name.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_'))
 }

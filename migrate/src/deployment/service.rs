@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use kr_kafka::image::IMAGES;
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::ComposeDocument;
@@ -93,12 +94,20 @@ pub(crate) fn log_directories(node: &Properties) -> Vec<String> {
     }
 }
 
-/// Returns the variable with which a service sets a key. Bitnami's short name of a variable overrides its long one.
-pub(crate) fn variable_name(node: &Properties, key: &str) -> String {
-    let name = node.spelling(key);
-    let short = name.replacen("KAFKA_CFG_", "KAFKA_", 1);
-    let short_value = node.service().and_then(|service| service.variables.get(&short));
-    if short_value.is_some_and(|value| Some(value.trim()) == node.written(key)) { short } else { name }
+/// Returns true if a directory is in a tmpfs, from which nothing can be copied once the container has stopped.
+pub(crate) fn is_in_memory(service: &Value, directory: &str) -> bool {
+    let mounts = mounts(service);
+    mounts
+        .iter()
+        .any(|mount| mount.storage == Storage::Temporary && Path::new(directory).starts_with(mount.target))
+}
+
+/// Returns a path at which a service has a volume, and at which one of the known images keeps its data.
+pub(crate) fn misplaced_volume(service: &Value) -> Option<&Path> {
+    let is_for_data = |path: &Path| IMAGES.iter().any(|image| path == Path::new(image.data_volume));
+    Some(
+        mounts(service).into_iter().find(|mount| mount.source.is_some() && is_for_data(mount.target))?.target,
+    )
 }
 
 /// Port of a container that has a fixed port on the host.
@@ -191,6 +200,7 @@ pub(crate) struct ZooKeeperService<'a> {
     /// Host and port as the brokers name them.
     pub address: String,
     pub address_on_host: Option<String>,
+    port: u16,
 }
 
 pub(crate) fn zookeeper_services(broker: &Properties) -> Vec<ZooKeeperService<'_>> {
@@ -202,7 +212,27 @@ pub(crate) fn zookeeper_services(broker: &Properties) -> Vec<ZooKeeperService<'_
 
         let name = service_at(document, host)?;
         let address_on_host = address_on_host(&document.services[name], port);
-        Some(ZooKeeperService { name, address: format!("{host}:{port}"), address_on_host })
+        Some(ZooKeeperService { name, address: format!("{host}:{port}"), address_on_host, port })
     });
     servers.collect()
+}
+
+/// Port that a service of ZooKeeper must publish, so that the host reaches it.
+pub(crate) struct MissingPort<'a> {
+    pub service: &'a str,
+    /// Entry for `ports`.
+    pub entry: String,
+    /// Address that the host then uses.
+    pub address: String,
+}
+
+/// Returns the port to publish, if ZooKeeper is in the file of a broker and the host reaches none of its servers.
+pub(crate) fn missing_zookeeper_port(broker: &Properties) -> Option<MissingPort<'_>> {
+    let servers = zookeeper_services(broker);
+    let first = servers.first().filter(|_| servers.iter().all(|server| server.address_on_host.is_none()))?;
+
+    let used = host_ports(&broker.service()?.document);
+    let free = (first.port..u16::MAX).find(|port| !used.contains(port))?;
+    let address = format!("127.0.0.1:{free}");
+    Some(MissingPort { service: first.name, entry: format!("{address}:{}", first.port), address })
 }

@@ -36,9 +36,9 @@ pub use machines::{ControllerPaths, Layout, Machines};
 pub use old_folders::{has_only_old_folders, link_old_folders};
 pub use plan::plan;
 pub use playbook::playbook;
-pub use post::{CleanupStep, left};
+pub use post::{CleanupStep, left, without_image_settings};
 pub use rollback::{Impossible, needed_epoch, reached, rollback};
-pub use route::{Route, RoutePosition, UpgradeStep};
+pub use route::{Route, RoutePosition, UpgradeStep, unreachable_zookeeper_advice, zookeeper_on_host};
 pub use service::controller_services;
 
 /// Minutes that a node needs to stop and to start again, without its logs.

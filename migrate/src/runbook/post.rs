@@ -164,9 +164,22 @@ fn in_zookeeper(facts: &Facts<'_>) -> Vec<CleanupStep> {
     found
 }
 
+/// Returns the settings of a running broker without those for ZooKeeper that only its image adds. The operator cannot
+/// remove them, and the image of Kafka 4 no longer has them.
+pub fn without_image_settings(running: &Properties, file: &Properties) -> Properties {
+    let mut own = running.clone();
+    if file.variables().is_some() {
+        let added =
+            running.entries().filter(|(key, _)| key.starts_with("zookeeper.") && file.get(key).is_none());
+        added.for_each(|(key, _)| own.remove(key));
+    }
+    own
+}
+
 fn of_node(node: &Properties) -> Vec<CleanupStep> {
     let mut found = Vec::new();
-    for (key, _) in node.entries().filter(|(key, _)| is_removed(key)) {
+    // Images write a setting without a value for a variable that they only declare.
+    for (key, _) in node.entries().filter(|(key, value)| is_removed(key) && !value.is_empty()) {
         let replaced = REPLACED.iter().find(|(old, _)| *old == key);
         let fix = replaced.map_or("remove it".to_owned(), |(_, new)| format!("use {new}"));
         found.push(to_do(Severity::Warning, &node.name, format!("{key} does not exist in 4.0"), fix));
@@ -237,6 +250,7 @@ mod tests {
     use kr_wire::metadata_records::ZkMigrationStateRecord;
 
     use super::*;
+    use crate::config::inner_listener::tests::container;
     use crate::convert::Settings;
     use crate::source::kafka::KafkaNode;
     use crate::tree::{Acl, Stat, Tree};
@@ -267,6 +281,19 @@ mod tests {
         let warned = found.iter().filter(|left| left.severity == Severity::Warning);
         assert_eq!(warned.map(|left| &*left.subject).collect::<Vec<_>>(), ["b1"]);
         assert!(found.iter().any(|left| left.evidence.starts_with("log.segment.bytes=1048575")));
+    }
+
+    #[test]
+    fn setting_that_only_the_image_adds_is_not_reported() {
+        let running = Properties::parse("broker 1", b"zookeeper.connect=localhost:2181");
+        let count = |file: &Properties| of_node(&without_image_settings(&running, file)).len();
+        let mut in_container = container("bitnami/kafka:3.9", "", "KAFKA_CFG_NODE_ID=1");
+        assert_eq!(count(&in_container), 1);
+
+        in_container.remove("zookeeper.connect");
+
+        assert_eq!(count(&in_container), 0);
+        assert_eq!(count(&Properties::parse("on a machine", b"")), 1);
     }
 
     /// Deleting the nodes earlier would remove the controller or prevent a rollback.

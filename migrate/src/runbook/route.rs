@@ -1,19 +1,25 @@
 //! The way of a cluster from its release to Kafka 4: the upgrades before the migration, and those after it.
 //!
-//! Installing Kafka is the operator's job, so these steps are text and no script runs them.
+//! Installing Kafka is the operator's job, so these steps are text and no script runs them. Services of a Compose file
+//! get their own lines and commands ([`containers`]).
+
+mod change;
+mod containers;
 
 use std::collections::BTreeSet;
 
 use kr_kafka::features::METADATA_VERSION;
-use kr_kafka::image::{CONFLUENT, Vendor};
 use kr_kafka::properties::Properties;
 use kr_text::escape::escape;
+use kr_text::shell::word;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use self::containers::ComposeRoute;
 use crate::checks::{Facts, Software, locked_out_clients};
 use crate::config::{FLAG, PROTOCOL_VERSION, kafka2};
-use crate::deployment::has_image_of;
+use crate::deployment::service::{missing_zookeeper_port, zookeeper_services};
+use crate::folder;
 use crate::source::kafka::Mode;
 use crate::source::log_facts::{LogFacts, Migration};
 
@@ -29,10 +35,6 @@ const RESTART_BROKERS: &str =
 /// The versions of other clients are those for which KIP-896 has chosen the oldest requests of Kafka 4.
 const OLD_CLIENTS: &str = "upgrade Java clients before 2.1, librdkafka before 1.8.2, KafkaJS before 1.15, kafka-python before \
     2.0.2, and clients that are set to a protocol before Kafka 2.1; replace MirrorMaker 1, which Kafka 4 no longer has";
-
-const KEEP_WURSTMEISTER_DATA: &str = "before any container is replaced, set KAFKA_LOG_DIRS to the directory that its broker uses now, \
-    by default /kafka/kafka-logs-HOSTNAME, and KAFKA_BROKER_ID to the id in meta.properties there, for an id above 1000 together with \
-    KAFKA_BROKER_ID_GENERATION_ENABLE=false; that directory must be in a named volume or on the host";
 
 /// Position of a cluster on its way to Kafka 4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -61,19 +63,23 @@ impl RoutePosition {
 }
 
 /// Step of an upgrade.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct UpgradeStep {
     /// Instruction, with its commands in backticks.
     pub advice: String,
     /// Lines to set, as `FILE: KEY=VALUE`.
     pub settings: Vec<String>,
+    /// Lines to merge into a Compose file. They include the settings.
+    pub compose_lines: Vec<String>,
+    /// Shell commands to run after the edits, in this order.
+    pub commands: Vec<String>,
 }
 
 /// Way of a cluster to Kafka 4.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Route {
     pub position: RoutePosition,
-    /// Steps of the upgrade that is due now; empty if there is none.
+    /// Steps of the upgrade that is due now, or of the changes that a Compose file needs; empty if there are none.
     pub steps: Vec<UpgradeStep>,
 }
 
@@ -88,32 +94,75 @@ impl Route {
             || facts.broker_files().any(|file| file.is_kraft() || file.is_true(FLAG));
         let reported = facts.nodes.iter().find_map(|node| node.features.get(METADATA_VERSION).copied());
         let level = reported.or(log.as_ref().and_then(|log| log.metadata_version));
+        let compose = ComposeRoute::new(facts, &software);
         let (position, steps) = if level > Some(LAST_LEVEL) {
             (RoutePosition::Done, Vec::new())
         } else if is_kafka_4 || log.is_some_and(|log| log.migration == Some(Migration::Post)) {
             (RoutePosition::UpgradeToKafka4, to_kafka_4(facts, &software))
         } else if !has_begun && needs_kafka_3(facts, &software) {
-            (RoutePosition::UpgradeToKafka3, to_kafka_3(facts, &software))
-        } else {
+            let steps =
+                compose.map_or_else(|| to_kafka_3(facts, &software), |route| route.before_migration(true));
+            (RoutePosition::UpgradeToKafka3, steps)
+        } else if has_begun || folder::has_begun(facts.properties, facts.zookeeper.map(|(_, model)| model)) {
             (RoutePosition::Migration, Vec::new())
+        } else {
+            (RoutePosition::Migration, compose.map(|route| route.before_migration(false)).unwrap_or_default())
         };
         Self { position, steps }
     }
 
     /// Returns a heading and the numbered steps, or nothing if no upgrade is due.
     pub fn lines(&self) -> Vec<String> {
-        let mut lines =
-            Vec::from_iter(self.steps.first().map(|_| format!("Route, {}", self.position.describe())));
+        if self.steps.is_empty() {
+            return Vec::new();
+        }
+
+        let mut lines = vec![match self.position {
+            RoutePosition::Migration => "Route, before the migration".to_owned(),
+            position => format!("Route, {}", position.describe()),
+        }];
         for (step, number) in self.steps.iter().zip(1..) {
             lines.push(format!("{number}. {}", escape(&step.advice)));
-            lines.extend(step.settings.iter().map(|setting| format!("     {}", escape(setting))));
+            let edits = if step.compose_lines.is_empty() { &step.settings } else { &step.compose_lines };
+            lines.extend(edits.iter().map(|line| format!("     {}", escape(line))));
+            lines.extend(step.commands.iter().map(|command| format!("   $ {}", escape(command))));
         }
         lines
     }
 }
 
+/// Returns the value of `--zookeeper` for the host of a Compose file, once its route has been followed.
+pub fn zookeeper_on_host(nodes: &[Properties]) -> Option<String> {
+    let broker = nodes.iter().find(|node| node.is_broker())?;
+    let published: Vec<String> =
+        zookeeper_services(broker).into_iter().filter_map(|server| server.address_on_host).collect();
+    let servers =
+        if published.is_empty() { missing_zookeeper_port(broker)?.address } else { published.join(",") };
+
+    let connect = broker.get("zookeeper.connect")?;
+    let chroot = connect.find('/').map_or("", |slash| &connect[slash..]);
+    Some(format!("{servers}{chroot}"))
+}
+
+/// Returns the advice for a host that cannot connect to the ZooKeeper of a Compose file.
+pub fn unreachable_zookeeper_advice(nodes: &[Properties]) -> Option<String> {
+    let broker = nodes.iter().find(|node| node.is_broker())?;
+    let file = word(&broker.service()?.document.path.display().to_string());
+    let address = zookeeper_on_host(nodes)?;
+    Some(match missing_zookeeper_port(broker) {
+        Some(port) => format!(
+            "the service {} publishes no port, and needs ports: [\"{}\"]; that replaces its container, so take the steps of \
+            `kr migrate dry-run {file}`, which keep its data",
+            port.service, port.entry
+        ),
+        None => format!(
+            "{file} publishes ZooKeeper at {address}; give that to --zookeeper, and check that its service runs"
+        ),
+    })
+}
+
 fn step(advice: impl Into<String>) -> UpgradeStep {
-    UpgradeStep { advice: advice.into(), settings: Vec::new() }
+    UpgradeStep { advice: advice.into(), ..UpgradeStep::default() }
 }
 
 fn needs_kafka_3(facts: &Facts<'_>, software: &Software) -> bool {
@@ -127,13 +176,8 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
         true => ["Confluent Platform 6.2", "the latest Confluent Platform 7.9"],
         false => ["Kafka 2.8.2", "Kafka 3.9.2 or a newer 3.9"],
     };
-    let is_wurstmeister = facts.broker_files().any(|file| has_image_of(file, Vendor::Wurstmeister));
-    let between = if is_wurstmeister { "wurstmeister/kafka:2.13-2.8.1" } else { between };
 
     let mut steps = Vec::new();
-    if is_wurstmeister {
-        steps.push(step(KEEP_WURSTMEISTER_DATA));
-    }
     if software.line.is_none() {
         steps.push(step(
             "the release is unknown, so skip the steps that are done, or specify it with --release",
@@ -147,38 +191,16 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
                 "upgrade ZooKeeper to 3.5 or newer, one server at a time; each needs a snapshot first",
             ));
         }
-        if is_wurstmeister {
-            steps.extend(leave_wurstmeister());
-        } else {
-            steps.push(step(format!("install {bridge}, and {RESTART_BROKERS}")));
-        }
+        steps.push(step(format!("install {bridge}, and {RESTART_BROKERS}")));
     }
-    steps.push(UpgradeStep {
-        advice: format!("when the cluster works well, raise the protocol version, which rules out a downgrade, and {RESTART_BROKERS}"),
-        settings: vec![protocol_setting(facts, "3.9")],
-    });
+    let raise = format!(
+        "when the cluster works well, raise the protocol version, which rules out a downgrade, and {RESTART_BROKERS}"
+    );
+    steps.push(UpgradeStep { settings: vec![protocol_setting(facts, "3.9")], ..step(raise) });
     let is_option_outdated = facts.release.is_some() && software.line < Some(BRIDGE);
     let option = if is_option_outdated { ", with the new release in --release" } else { "" };
     steps.push(step(format!("copy the files of the brokers again, and repeat this command{option}")));
     steps
-}
-
-/// Returns the change from wurstmeister's image to Confluent's.
-fn leave_wurstmeister() -> [UpgradeStep; 3] {
-    [
-        step(
-            "if ZooKeeper is older than 3.5, as in wurstmeister/zookeeper, move its data with a snapshot to the image zookeeper:3.8",
-        ),
-        step(
-            "set KAFKA_ADVERTISED_LISTENERS, and remove KAFKA_PORT, KAFKA_ADVERTISED_PORT, KAFKA_ADVERTISED_HOST_NAME, \
-            KAFKA_CREATE_TOPICS and the variables that end in _COMMAND",
-        ),
-        step(format!(
-            "wurstmeister/kafka ends at 2.8.1, so change the image to confluentinc/cp-kafka:7.9.2 with the same volume, and \
-            {RESTART_BROKERS}; while a broker is stopped, give its log directory to user {}",
-            CONFLUENT.user
-        )),
-    ]
 }
 
 /// Returns the line or the variable that sets the protocol version.
@@ -193,35 +215,44 @@ fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     let is_version_pinned = facts.broker_files().next().is_some()
         && facts.broker_files().all(|file| file.get(PROTOCOL_VERSION).is_some());
     if !is_version_pinned {
-        let line = software.line.map(|(major, minor)| format!("{major}.{minor}"));
-        let version = software.protocol.clone().or(line).unwrap_or_else(|| "CURRENT_VERSION".to_owned());
-        settings.push(protocol_setting(facts, &version));
+        settings.push(protocol_setting(facts, &current_protocol(software)));
     }
 
-    // Kafka 3.0 removed settings, among them the default quotas in the file. An unknown release counts as older.
-    let mut quotas = BTreeSet::new();
+    // Kafka 3.0 removed settings. An unknown release counts as older.
     if software.line < Some((3, 0)) {
-        for file in facts.broker_files() {
-            for line in replacement_lines(facts, file) {
-                if !settings.contains(&line) {
-                    settings.push(line);
-                }
-            }
-
-            for (old, new) in kafka2::QUOTA_KEYS {
-                if let Some(value) = file.get(old) {
-                    quotas.insert((old, new, value));
-                }
+        for line in facts.broker_files().flat_map(|file| replacement_lines(facts, file)) {
+            if !settings.contains(&line) {
+                settings.push(line);
             }
         }
     }
 
-    let quotas = quotas.into_iter().map(|(old, new, value)| {
-        step(format!("replace {old} by the default quota {new}={value} for client ids"))
-    });
-    let advice = "set these lines in the files of the brokers, and do not restart them yet".to_owned();
-    let edit_files = (!settings.is_empty()).then_some(UpgradeStep { advice, settings });
-    quotas.chain(edit_files).collect()
+    let mut steps = default_quotas(facts, software);
+    if !settings.is_empty() {
+        let edit_files = step("set these lines in the files of the brokers, and do not restart them yet");
+        steps.push(UpgradeStep { settings, ..edit_files });
+    }
+    steps
+}
+
+/// Returns the protocol version that the brokers must keep during the upgrade.
+fn current_protocol(software: &Software) -> String {
+    let line = software.line.map(|(major, minor)| format!("{major}.{minor}"));
+    software.protocol.clone().or(line).unwrap_or_else(|| "CURRENT_VERSION".to_owned())
+}
+
+/// Returns the steps that replace the default quotas in the files, which Kafka 3.0 removed.
+fn default_quotas(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
+    let mut quotas = BTreeSet::new();
+    for file in facts.broker_files().filter(|_| software.line < Some((3, 0))) {
+        for (old, new) in kafka2::QUOTA_KEYS {
+            quotas.extend(file.get(old).map(|value| (old, new, value)));
+        }
+    }
+
+    let replace =
+        |(old, new, value)| step(format!("replace {old} by the default quota {new}={value} for client ids"));
+    quotas.into_iter().map(replace).collect()
 }
 
 /// Returns the settings that replace those of a file that Kafka 3.0 removed, each with the file or files that need it.
@@ -237,7 +268,6 @@ fn replacement_lines(facts: &Facts<'_>, file: &Properties) -> Vec<String> {
 }
 
 fn to_kafka_4(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
-    let release = if software.is_confluent { "Confluent Platform 8" } else { "Kafka 4" };
     let mut steps = Vec::new();
     if software.line <= Some(BRIDGE) {
         steps.push(step("solve the warnings of `kr migrate post`"));
@@ -246,14 +276,11 @@ fn to_kafka_4(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
             let fix = symptom.fix.unwrap_or_default();
             steps.push(step(format!("with {}, {}: {fix}", symptom.subject, symptom.evidence)));
         }
-        steps.extend([
-            step("provide Java 17 or newer on all nodes, and convert their log4j.properties to Log4j 2"),
-            step(format!(
-                "install {release}, and restart the controllers one at a time; after each, run \
-                `kr wait --for quorum --timeout 10m`"
-            )),
-            step(format!("install {release}, and {RESTART_BROKERS}")),
-        ]);
+        // The files of a folder do not name their services.
+        let properties = if facts.sources.is_empty() { facts.properties } else { facts.sources };
+        let given = Facts { properties, ..*facts };
+        let of_images = ComposeRoute::new(&given, software).and_then(|route| route.upgrade_to_kafka_4());
+        steps.extend(of_images.unwrap_or_else(|| install_kafka_4(software).into()));
     }
     steps.push(step(
         "when all nodes run the new release and work well, run `kr feature upgrade --release VERSION` with its Kafka \
@@ -262,32 +289,17 @@ fn to_kafka_4(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     steps
 }
 
-#[cfg(test)]
-mod tests {
-    use kr_kafka::properties::Properties;
-
-    use super::*;
-    use crate::convert::Settings;
-
-    fn route(release: &str, file: &str) -> String {
-        let (settings, properties) = (Settings::default(), [Properties::parse("b1", file.as_bytes())]);
-        let facts =
-            Facts { release: release.parse().ok(), properties: &properties, ..Facts::new(&settings, 0) };
-        Route::of(&facts).lines().join("\n")
-    }
-
-    #[test]
-    fn route_has_only_the_steps_that_the_release_needs() {
-        for (release, file, present, absent) in [
-            ("2.8.2", "port=1", "version=2.8\n     every broker: listeners=PLAINTEXT://:1", "ZooKeeper"),
-            ("2.2.1", "", "upgrade ZooKeeper", "listeners"),
-            ("3.3.2", "port=1", "version=3.3", "listeners"),
-            ("6.2.0", "inter.broker.protocol.version=2.7", "Confluent Platform 7.9", "set these lines"),
-            ("3.9.2", "inter.broker.protocol.version=2.8", "version=3.9", "install"),
-        ] {
-            let text = route(release, file);
-            assert!(text.contains(present) && !text.contains(absent), "{release}: {text}");
-        }
-        assert_eq!([route("3.9.2", "port=1"), route("7.9.2", ""), route("", "")], [""; 3]);
-    }
+fn install_kafka_4(software: &Software) -> [UpgradeStep; 3] {
+    let release = if software.is_confluent { "Confluent Platform 8" } else { "Kafka 4" };
+    [
+        step("provide Java 17 or newer on all nodes, and convert their log4j.properties to Log4j 2"),
+        step(format!(
+            "install {release}, and restart the controllers one at a time; after each, run \
+                `kr wait --for quorum --timeout 10m`"
+        )),
+        step(format!("install {release}, and {RESTART_BROKERS}")),
+    ]
 }
+
+#[cfg(test)]
+mod tests;

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
-use kr_migrate::checks::{self, Verdict};
+use kr_migrate::checks;
 use kr_migrate::convert::{Conversion, Outcome, convert};
 use kr_migrate::model::NodeProblem;
+use kr_migrate::runbook::{Route, zookeeper_on_host};
 use kr_migrate::timeline::Step;
 use kr_text::shell;
 
@@ -14,7 +15,7 @@ use super::finding::{Finding, SkippedChecks, write_findings};
 use super::folder;
 use super::inputs::{InputArgs, Inputs};
 use super::readiness::note_assumptions;
-use super::route::note_route;
+use super::route::write_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
 
@@ -93,11 +94,14 @@ struct DryRun {
     is_sample: bool,
     /// False if ZooKeeper was not specified, so that nothing was converted.
     has_zookeeper: bool,
+    /// Upgrades and other changes that come before the migration.
+    route: Route,
 }
 
 impl DryRun {
     /// Summarizes a conversion. Even a complete one ends as blocked if a check blocks it, or as unknown if a node is unreadable.
-    fn of(conversion: &Conversion, verdict: &Verdict, zxid: i64, is_sample: bool) -> Self {
+    fn of(conversion: &Conversion, inputs: &Inputs, zxid: i64) -> Self {
+        let verdict = &inputs.verdict();
         let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Kraft).collect();
         let (end, stop) = match (&conversion.outcome, blockers.first()) {
             (Outcome::Complete, None) => match verdict.unread.first() {
@@ -126,13 +130,15 @@ impl DryRun {
             zxid,
             blockers: blockers.into_iter().map(Finding::from).collect(),
             skipped: SkippedChecks::of(verdict, Step::Kraft),
-            is_sample,
+            is_sample: inputs.is_sample,
             has_zookeeper: true,
+            route: inputs.route(),
         }
     }
 
     /// Summarizes the checks that need no ZooKeeper.
-    fn without_zookeeper(verdict: &Verdict) -> Self {
+    fn without_zookeeper(inputs: &Inputs) -> Self {
+        let verdict = &inputs.verdict();
         let (end, stop) = match verdict.blockers(Step::Kraft).next() {
             Some(blocker) => (End::Blocked, as_problem(blocker)),
             None => {
@@ -155,6 +161,7 @@ impl DryRun {
             skipped: SkippedChecks::of(verdict, Step::Kraft),
             is_sample: false,
             has_zookeeper: false,
+            route: inputs.route(),
         }
     }
 
@@ -215,6 +222,7 @@ impl Item for DryRun {
             }
 
             write_findings("Solve first", run.blockers.iter(), page);
+            write_route(&run.route, page);
             if !run.warnings.is_empty() {
                 page.heading("Skipped or guessed");
             }
@@ -242,11 +250,10 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     inputs.use_live_properties(context);
     let (source, model) = inputs.require_zookeeper()?;
     let conversion = convert(model, &inputs.settings);
-    let run = DryRun::of(&conversion, &inputs.verdict(), source.zxid, inputs.is_sample);
+    let run = DryRun::of(&conversion, &inputs, source.zxid);
     let end = run.end;
     let exit = context.show(&Report::of(vec![run]))?;
     note_assumptions(&inputs, context);
-    note_route(&inputs.route(), context);
     if let Some(path) = &args.out {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
         fs::write(path, conversion.checkpoint(&inputs.settings)).map_err(failed)?;
@@ -255,6 +262,13 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     if end != End::Complete {
         inputs.suggest_repair_of_sample(context);
     }
+    if !inputs.is_sample && inputs.folder.is_none() && inputs.log.is_none() {
+        let when = if end == End::Complete { "next" } else { "after these changes" };
+        context.note(&format!(
+            "hint: {when}, plan the migration with `kr migrate prepare migration {}`",
+            options_for_prepare(&args.inputs)
+        ));
+    }
     Ok(match end {
         End::Complete => exit,
         End::Unknown => Exit::FAILED,
@@ -262,13 +276,29 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     })
 }
 
+/// Returns the typed options that describe the cluster, with a placeholder if the files of the brokers are missing.
+fn options_for_prepare(args: &InputArgs) -> String {
+    const OF_CLUSTER: [&str; 6] = ["zookeeper", "chroot", "address-map", "release", "jaas", "waivers"];
+    let files = &args.properties.node_files;
+    let mut words: Vec<String> = files.iter().map(|file| shell::option("--properties", file)).collect();
+    if files.is_empty() {
+        words.push("--properties FILES".to_owned());
+    }
+
+    let typed = &args.folder.typed;
+    for name in typed.names().filter(|name| name.starts_with("zk-") || OF_CLUSTER.contains(name)) {
+        words.extend(typed.get(name).iter().map(|value| shell::option(&format!("--{name}"), value)));
+    }
+    words.join(" ")
+}
+
 /// Shows the blockers in the files of the nodes, and the command that also converts the metadata.
 fn check_files(args: &InputArgs, inputs: &Inputs, context: &mut Context) -> Result<Exit, CliError> {
-    let run = DryRun::without_zookeeper(&inputs.verdict());
+    let run = DryRun::without_zookeeper(inputs);
     let exit = if run.end == End::Blocked { Exit::CONDITION } else { Exit::FAILED };
+    let has_changes = run.end == End::Blocked || !run.route.steps.is_empty();
     context.show(&Report::of(vec![run]))?;
     note_assumptions(inputs, context);
-    note_route(&inputs.route(), context);
 
     let words: Vec<String> = match &inputs.folder {
         Some(open) => vec![shell::word(&open.folder.path.display().to_string())],
@@ -282,8 +312,16 @@ fn check_files(args: &InputArgs, inputs: &Inputs, context: &mut Context) -> Resu
     let files = words.join(" ");
     context
         .note(&format!("hint: `kr migrate check {files}` also shows the warnings, and needs no ZooKeeper"));
+    let zookeeper =
+        zookeeper_on_host(&inputs.properties).map_or("HOST:PORT".to_owned(), |servers| shell::word(&servers));
     context.note(&format!(
-        "hint: next, convert the metadata with `kr migrate dry-run {files} --zookeeper HOST:PORT`"
+        "hint: `kr migrate dry-run {files} --zookeeper {zookeeper}` also converts the metadata"
+    ));
+
+    let folder = if inputs.folder.is_some() { "" } else { "migration " };
+    let when = if has_changes { "after these changes" } else { "next" };
+    context.note(&format!(
+        "hint: {when}, plan the migration with `kr migrate prepare {folder}{files} --zookeeper {zookeeper}`"
     ));
     Ok(exit)
 }

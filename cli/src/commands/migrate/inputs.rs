@@ -27,6 +27,7 @@ use super::metadata::MetadataArgs;
 use super::properties::{PropertiesArgs, read_nodes};
 use super::runbook::RunbookArgs;
 use super::source::{self, HEADING, SourceArgs, TargetArgs};
+use super::zookeeper::with_port_hint;
 use super::{nodes, sample, waivers};
 use crate::commands::prelude::*;
 
@@ -177,7 +178,9 @@ impl InputArgs {
         let dump = if self.uses_embedded_sample {
             sample::dump()
         } else if self.source.has_tree() {
-            self.source.tree(context).await?
+            let tree = self.source.tree(context).await;
+            // Files that cannot be read give no hint, and the first error stays.
+            tree.map_err(|error| with_port_hint(error, &self.properties.read(context).unwrap_or_default()))?
         } else {
             return Ok(None);
         };

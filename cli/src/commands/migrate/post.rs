@@ -8,7 +8,7 @@ use kr_migrate::config::Stage;
 use kr_migrate::convert::Settings;
 use kr_migrate::folder::of_stages;
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{CleanupStep, Route, left};
+use kr_migrate::runbook::{CleanupStep, Route, left, without_image_settings};
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 
 use super::evidence::{Evidence, EvidenceArgs};
@@ -39,6 +39,9 @@ pub struct PostArgs {
     /// Files of the last phase in the folder.
     #[arg(skip)]
     final_files: Vec<Properties>,
+    /// Input files of the folder.
+    #[arg(skip)]
+    sources: Vec<Properties>,
     #[command(flatten)]
     source: SourceArgs,
     #[command(flatten)]
@@ -59,6 +62,7 @@ impl PostArgs {
             .iter()
             .flat_map(|open| of_stages(&open.files, &[Stage::Finalize, Stage::Kraft]));
         self.final_files = files.collect();
+        self.sources = options.inputs.open_folder.iter().flat_map(|open| open.sources.clone()).collect();
         InputArgs { source: self.source, metadata: self.metadata, evidence: self.evidence, .. } =
             options.inputs;
         Ok(())
@@ -104,7 +108,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut properties = args.properties.read(context)?;
     let evidence = Evidence::gather(&args.evidence, context).await?;
     let nodes = request_nodes(context).await?;
-    properties.extend(args.final_files.iter().map(|file| current_settings(file, &nodes).clone()));
+    properties.extend(args.final_files.iter().map(|file| current_settings(file, &nodes)));
 
     let has_no_other_input =
         !args.metadata.is_given() && properties.is_empty() && evidence.is_empty() && nodes.is_empty();
@@ -128,6 +132,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         zookeeper: dump.as_ref().map(|dump| &dump.tree).zip(model.as_ref()),
         metadata_log: log.as_ref(),
         properties: &properties,
+        sources: &args.sources,
         nodes: &nodes,
         ..evidence.facts(&settings, Timestamp::now().as_millisecond())
     };
@@ -136,10 +141,13 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
 
 /// Returns the settings with which a broker runs if they are known, and otherwise its file in the folder. After the
 /// migration, the operator edits the files on the machines, and no longer those in the folder.
-fn current_settings<'a>(folder_file: &'a Properties, nodes: &'a [KafkaNode]) -> &'a Properties {
+fn current_settings(folder_file: &Properties, nodes: &[KafkaNode]) -> Properties {
     let brokers = nodes.iter().filter(|node| node.mode() == Mode::Broker);
     let mut running_files = brokers.filter_map(|node| Some(&node.running.as_ref()?.file));
-    running_files.find(|file| file.node_id() == folder_file.node_id()).unwrap_or(folder_file)
+    match running_files.find(|file| file.node_id() == folder_file.node_id()) {
+        Some(running) => without_image_settings(running, folder_file),
+        None => folder_file.clone(),
+    }
 }
 
 /// Shows the remaining tasks. Unless one is a blocker, also notes the route to Kafka 4.

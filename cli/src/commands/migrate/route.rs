@@ -15,13 +15,13 @@ pub(super) fn write_route(route: &Route, page: &mut Page) {
 
 /// Like [`write_route`], but does not demand an upgrade of a cluster that can migrate without it.
 pub(super) fn write_route_unless_ready(route: &Route, readiness: Readiness, page: &mut Page) {
-    if readiness == Readiness::Ready && route.position == RoutePosition::UpgradeToKafka3 {
+    if readiness != Readiness::Ready || route.position == RoutePosition::UpgradeToKafka4 {
+        write_route(route, page);
+    } else if route.position == RoutePosition::UpgradeToKafka3 {
         page.gap();
         page.line(
             "The brokers use a protocol version before 3.9. The migration works with it, and keeps it.",
         );
-    } else {
-        write_route(route, page);
     }
 }
 

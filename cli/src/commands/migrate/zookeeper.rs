@@ -10,7 +10,7 @@ use kr_client::options::{Secret, jaas};
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::properties::Properties;
 use kr_migrate::config::effective::ENCODER_SECRET;
-use kr_migrate::runbook::ZooKeeperAccess;
+use kr_migrate::runbook::{ZooKeeperAccess, unreachable_zookeeper_advice};
 use kr_migrate::source::zookeeper::{
     DigestLogin, IN_FLIGHT, Login, Options, Progress, Reading, ZooKeeper, ZooKeeperError, parse_connect,
 };
@@ -280,6 +280,14 @@ pub fn failed(error: ZooKeeperError) -> CliError {
 
     let failed = CliError::new(kind, "cannot read ZooKeeper").caused_by(error);
     hint.into_iter().fold(failed, |failed, hint| failed.hint(hint))
+}
+
+/// Adds the port that ZooKeeper has or needs on the host, if it is unreachable and a service of the nodes' Compose file.
+pub(super) fn with_port_hint(error: CliError, nodes: &[Properties]) -> CliError {
+    match unreachable_zookeeper_advice(nodes) {
+        Some(advice) if error.kind == Kind::Unreachable => error.hint(advice),
+        _ => error,
+    }
 }
 
 /// Shows the number of nodes read so far on standard error: updated in place in a terminal, otherwise as occasional

@@ -13,7 +13,7 @@ use super::World;
 use super::files::files;
 use super::trees::{KRAFT, MIGRATION, put, tree};
 use crate::compose::tests::compose_nodes;
-use crate::deployment::inner_listener::tests::container;
+use crate::config::inner_listener::tests::container;
 use crate::source::certificates::Certificate;
 use crate::source::disks::{Disk, Meta, PartitionDir, Use};
 use crate::source::kafka::{HIDDEN, KafkaLogDir, KafkaNode, RunningConfig};

@@ -9,8 +9,8 @@ use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, listener_prefix};
 use kr_text::settings_file::Service;
 
-use super::service::{service_at, variable_name};
-use crate::config::kafka2;
+use super::kafka2;
+use crate::deployment::service::service_at;
 
 const LISTENER_NAME: &str = "inter.broker.listener.name";
 /// Setting that Kafka rejects together with [`LISTENER_NAME`].
@@ -67,7 +67,7 @@ impl InnerListener {
         }
 
         if node.get(SECURITY_PROTOCOL).is_some() {
-            repair.other_changes.push(format!("remove {}", variable_name(&node, SECURITY_PROTOCOL)));
+            repair.other_changes.push(format!("remove {}", node.spelling(SECURITY_PROTOCOL)));
         }
         if network_mode.is_some() {
             repair.other_changes.push("remove network_mode from the services of the project".to_owned());
@@ -106,8 +106,8 @@ impl InnerListener {
 
         for (key, _) in node.entries() {
             if let Some(setting) = key.strip_prefix(&listener_prefix(old_name)) {
-                let copy = variable_name(node, &format!("{}{setting}", listener_prefix(&name)));
-                self.other_changes.push(format!("copy {} to {copy}", variable_name(node, key)));
+                let copy = node.spelling(&format!("{}{setting}", listener_prefix(&name)));
+                self.other_changes.push(format!("copy {} to {copy}", node.spelling(key)));
             }
         }
         if protocol.ends_with("SSL") {
@@ -171,7 +171,7 @@ pub(crate) mod tests {
 
     fn repair(broker: &Properties) -> Option<String> {
         let settings = InnerListener::missing_from(broker)?.settings;
-        let variables = settings.iter().map(|(key, value)| format!("{}={value}", variable_name(broker, key)));
+        let variables = settings.iter().map(|(key, value)| format!("{}={value}", broker.spelling(key)));
         Some(variables.collect::<Vec<_>>().join(" "))
     }
 

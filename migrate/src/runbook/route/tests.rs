@@ -1,0 +1,207 @@
+//! Routes of properties files and of Compose files. A user who merges the printed lines ends without a blocker.
+
+use kr_kafka::finding::Severity;
+use kr_text::document::yaml_values;
+use serde_json::{Value, json};
+
+use super::*;
+use crate::checks::{Verdict, all};
+use crate::config::inner_listener::tests::nodes_in;
+use crate::convert::Settings;
+use crate::timeline::Step;
+
+const LOCALHOST: &str = "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092";
+const INNER: &str = "KAFKA_BROKER_ID=1 KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:9092";
+
+/// Returns a project whose broker has variables that are separated by blanks.
+fn project(zookeeper: &str, kafka: &str, variables: &str) -> Value {
+    let connect = if kafka.contains("debezium") { "ZOOKEEPER_CONNECT" } else { "KAFKA_ZOOKEEPER_CONNECT" };
+    let variables = variables.split_whitespace().filter_map(|variable| variable.split_once('='));
+    let environment: Value = variables.chain([(connect, "zk:2181")]).collect();
+    json!({"services": {
+        "zk": {"image": zookeeper, "ports": ["2181:2181"]},
+        "kafka": {"image": kafka, "ports": ["9092:9092"], "environment": environment},
+    }})
+}
+
+fn with_facts<T>(project: &Value, release: &str, look: impl Fn(&Facts<'_>) -> T) -> T {
+    let settings = Settings::default();
+    let properties =
+        nodes_in(&format!("services:\n  {}\nvolumes: {}\n", project["services"], project["volumes"]));
+    look(&Facts { properties: &properties, release: release.parse().ok(), ..Facts::new(&settings, 0) })
+}
+
+fn text(project: &Value) -> String {
+    with_facts(project, "", Route::of).lines().join("\n")
+}
+
+fn merge(file: &mut Value, lines: &Value) {
+    match (file, lines) {
+        (Value::Object(file), Value::Object(lines)) => {
+            lines.iter().for_each(|(key, value)| merge(file.entry(key).or_insert(Value::Null), value));
+        }
+        (Value::Array(file), Value::Array(lines)) => file.extend(lines.iter().cloned()),
+        (file, lines) => *file = lines.clone(),
+    }
+}
+
+/// Makes the edits of a route.
+fn follow(project: &mut Value, release: &str) {
+    for step in
+        with_facts(project, release, Route::of).steps.iter().filter(|step| !step.compose_lines.is_empty())
+    {
+        let lines = step.compose_lines.join("\n").replace("\"ID\"", "\"1001\"");
+        merge(project, &yaml_values(&lines).unwrap()[0]);
+        let removed = step
+            .advice
+            .split("; ")
+            .filter_map(|part| part.strip_prefix("remove "))
+            .flat_map(|names| names.split(", "));
+        for name in removed {
+            project["services"]["kafka"]["environment"].as_object_mut().unwrap().remove(name).unwrap();
+        }
+    }
+}
+
+fn blockers(project: &Value) -> Vec<String> {
+    with_facts(project, "", |facts| {
+        let verdict = Verdict::of_checks(facts, all());
+        let open = verdict.at_least(Severity::Error, Step::Prepare);
+        open.map(|finding| format!("{} {}", finding.check.id, finding.symptom.evidence)).collect()
+    })
+}
+
+#[test]
+fn following_the_route_once_solves_all_blockers() {
+    const CONFLUENT: &str = "confluentinc/cp-kafka:7.9.2";
+    for (zookeeper, kafka, release, last_image) in [
+        ("confluentinc/cp-zookeeper:7.5.0", "confluentinc/cp-kafka:7.5.0", "", CONFLUENT),
+        ("confluentinc/cp-zookeeper:5.1.2", "confluentinc/cp-kafka:5.1.2", "", CONFLUENT),
+        (
+            "zookeeper",
+            "mirror.example:5000/confluentinc/cp-server",
+            "7.3.0",
+            "mirror.example:5000/confluentinc/cp-server:7.9.2",
+        ),
+        ("bitnami/zookeeper:3.7", "bitnami/kafka:3.2", "", "bitnamilegacy/kafka:3.9.0"),
+        ("bitnami/zookeeper:3.4.12", "bitnami/kafka:1.1.1", "", "bitnamilegacy/kafka:3.9.0"),
+        ("debezium/zookeeper:2.4", "debezium/kafka:2.4", "3.5.1", "quay.io/debezium/kafka:3.1"),
+        ("wurstmeister/zookeeper", "wurstmeister/kafka", "", CONFLUENT),
+        ("wurstmeister/zookeeper:3.4.6", "wurstmeister/kafka:2.12-2.2.1", "", CONFLUENT),
+    ] {
+        for variables in [LOCALHOST, INNER] {
+            let mut project = project(zookeeper, kafka, variables);
+            project["services"]["zk"]["ports"] = json!([]);
+
+            follow(&mut project, release);
+
+            assert_eq!(project["services"]["kafka"]["image"], last_image);
+            assert_eq!((blockers(&project), text(&project)), (Vec::new(), String::new()), "{project}");
+        }
+    }
+}
+
+#[test]
+fn wurstmeister_keeps_its_data_its_id_and_its_defaults() {
+    let variables = "KAFKA_ADVERTISED_HOST_NAME=localhost KAFKA_CREATE_TOPICS=a:1:1";
+    let mut project = project("wurstmeister/zookeeper", "wurstmeister/kafka", variables);
+    let text = text(&project);
+
+    follow(&mut project, "");
+
+    let in_order = [
+        "meta.properties",
+        "stop -t 300 zk",
+        "cp zk:/opt/zookeeper-3.4.13/data/. zk-data-backup",
+        "image: zookeeper:3.8",
+        "cp -a /backup/. /data",
+        "sleep 30",
+        "echo /kafka/kafka-logs-$(cat /etc/hostname)",
+        "stop -t 300 kafka",
+        "chown -R 1000 /var/lib/kafka/data",
+        "up -d --no-deps -t 300 kafka",
+    ];
+    in_order.iter().fold(text.as_str(), |rest, part| {
+        rest.split_once(part).unwrap_or_else(|| panic!("{part}\n{text}")).1
+    });
+
+    let environment = &project["services"]["kafka"]["environment"];
+    assert_eq!(environment["KAFKA_BROKER_ID_GENERATION_ENABLE"], "false");
+    assert_eq!(environment["KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR"], "1");
+    assert!(
+        environment["KAFKA_ADVERTISED_HOST_NAME"].is_null() && environment["KAFKA_CREATE_TOPICS"].is_null()
+    );
+    assert_eq!(project["services"]["zk"]["environment"]["ZOO_DATA_LOG_DIR"], "/data");
+}
+
+#[test]
+fn data_is_copied_only_if_the_next_container_would_not_have_it() {
+    for (image, volume, is_copied, has_new_owner) in [
+        ("bitnami/kafka:3.9", "", true, true),
+        ("bitnami/kafka:3.4", "./kafka:/bitnami", false, false),
+        ("confluentinc/cp-kafka:7.5.0", "", false, false),
+        ("confluentinc/cp-kafka:5.5.0", "", true, true),
+        ("confluentinc/cp-kafka:5.5.0", "./kafka:/var/lib/kafka/data", false, true),
+    ] {
+        let mut project = project("zookeeper:3.8", image, INNER);
+        project["services"]["kafka"]["volumes"] = volume.split_terminator(',').collect();
+
+        let text = text(&project);
+
+        assert_eq!(
+            (text.contains(" cp kafka:"), text.contains("chown")),
+            (is_copied, has_new_owner),
+            "{text}"
+        );
+        assert_eq!(text.contains("abandons the data of kafka"), volume.is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn zookeeper_gets_a_free_port_only_if_it_has_none() {
+    let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.9.2", INNER);
+    assert_eq!(text(&project), "");
+
+    project["services"]["zk"]["ports"] = json!([]);
+    project["services"]["other"] = json!({"image": "other", "ports": ["2181:80"]});
+    let advice = with_facts(&project, "", |facts| unreachable_zookeeper_advice(facts.properties)).unwrap();
+    follow(&mut project, "");
+
+    assert!(advice.starts_with("the service zk") && advice.contains("127.0.0.1:2182:2181"), "{advice}");
+    assert_eq!(project["services"]["zk"]["ports"], json!(["127.0.0.1:2182:2181"]));
+}
+
+#[test]
+fn moving_tag_is_not_upgraded_before_its_release_is_known() {
+    let variables = format!("{INNER} KAFKA_INTER_BROKER_PROTOCOL_VERSION=2.8");
+    let text = text(&project("zookeeper:3.8", "confluentinc/cp-kafka:latest", &variables));
+    assert!(text.contains("ls /usr/share/java/kafka/kafka-clients-") && !text.contains("up -d"), "{text}");
+}
+
+#[test]
+fn lines_have_the_syntax_of_the_file() {
+    let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.5.0", "");
+    project["services"]["kafka"]["environment"] = json!(["KAFKA_ZOOKEEPER_CONNECT=zk:2181"]);
+    assert!(text(&project).contains("- \"KAFKA_INTER_BROKER_PROTOCOL_VERSION=3.5\""), "{}", text(&project));
+}
+
+fn route(release: &str, file: &str) -> String {
+    let (settings, properties) = (Settings::default(), [Properties::parse("b1", file.as_bytes())]);
+    let facts = Facts { release: release.parse().ok(), properties: &properties, ..Facts::new(&settings, 0) };
+    Route::of(&facts).lines().join("\n")
+}
+
+#[test]
+fn route_has_only_the_steps_that_the_release_needs() {
+    for (release, file, present, absent) in [
+        ("2.8.2", "port=1", "version=2.8\n     every broker: listeners=PLAINTEXT://:1", "ZooKeeper"),
+        ("2.2.1", "", "upgrade ZooKeeper", "listeners"),
+        ("3.3.2", "port=1", "version=3.3", "listeners"),
+        ("6.2.0", "inter.broker.protocol.version=2.7", "Confluent Platform 7.9", "set these lines"),
+        ("3.9.2", "inter.broker.protocol.version=2.8", "version=3.9", "install"),
+    ] {
+        let text = route(release, file);
+        assert!(text.contains(present) && !text.contains(absent), "{release}: {text}");
+    }
+    assert_eq!([route("3.9.2", "port=1"), route("7.9.2", ""), route("", "")], [""; 3]);
+}
