@@ -3,6 +3,7 @@
 //! Cases are tables: of trees ([`trees`]), of nodes' files ([`files`]) and of everything else ([`others`]).
 
 mod files;
+mod images;
 mod others;
 mod promises;
 mod trees;

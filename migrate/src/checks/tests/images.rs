@@ -5,8 +5,8 @@ use kr_kafka::properties::Properties;
 use kr_text::env_file::{self, Variables};
 use kr_text::settings_file::SettingsFile;
 
-use super::{ConfigOptions, Files, Stage};
 use crate::checks::{self, Facts, Verdict};
+use crate::config::{self, ConfigOptions, Files, Stage};
 use crate::convert::Settings;
 use crate::deployment::is_image_default;
 use crate::model::Model;
@@ -45,7 +45,7 @@ fn generate(broker: &Properties) -> Files {
     model.cluster_id = Some(Ok("id".to_owned()));
     let options =
         ConfigOptions { version: "3.9".to_owned(), model: Some(&model), ..ConfigOptions::default() };
-    super::files(std::slice::from_ref(broker), &options, &Mask::default()).unwrap()
+    config::files(std::slice::from_ref(broker), &options, &Mask::default()).unwrap()
 }
 
 fn env_file_of(files: &Files, stage: Stage) -> String {
