@@ -4,10 +4,12 @@
 
 use std::fmt::Write as _;
 
+use kr_kafka::image::Image;
 use kr_text::shell::quoted;
 
 use super::machines::{ControllerPaths, Layout};
 use super::{Access, Variables};
+use crate::config::Stage;
 
 const MACHINES: &str = include_str!("shell/machines.sh");
 const UNITS: &str = include_str!("shell/units.sh");
@@ -16,6 +18,7 @@ const CONNECTIONS: &str = include_str!("shell/connections.sh");
 const STEPS: &str = include_str!("shell/steps.sh");
 const CHANGES: &str = include_str!("shell/changes.sh");
 const COMPATIBILITY: &str = include_str!("shell/compatibility.sh");
+const ENGINE: &str = include_str!("shell/engine.sh");
 const COMPOSE: &str = include_str!("shell/compose.sh");
 
 const OWN_FUNCTIONS: &str = "\
@@ -89,6 +92,7 @@ fn compose(variables: &Variables) -> String {
     text.push_str(&overridable("ADDRESS_MAP", Some(&project.address_rules())));
     let _ = writeln!(text, "PROJECT_FILE={}", quoted(&project.document.path.display().to_string()));
     let _ = writeln!(text, "PROJECT_ZOOKEEPER={}", quoted(&variables.zookeeper_of_brokers));
+    let _ = writeln!(text, "ROLLBACK_FILES=${{CONTROLLER_FILES%/*}}/{}", Stage::Rollback.directory());
     let lasting =
         project.nodes.iter().filter(|node| node.has_lasting_volume()).map(|node| node.name.as_str());
     let _ = writeln!(text, "LASTING_NODES={}", quoted(&Vec::from_iter(lasting).join(" ")));
@@ -96,14 +100,14 @@ fn compose(variables: &Variables) -> String {
     text.push_str("select_container() {\n  case $1 in\n");
     for node in &project.nodes {
         let [service, directory] = [&node.service, &node.directory].map(|word| quoted(word));
-        let shell = node.image.zookeeper_shell;
+        let Image { zookeeper_shell: shell, prefix, .. } = node.image;
         let _ = writeln!(
             text,
-            "    {}) container={service} container_data={directory} container_zk={shell} ;;",
+            "    {}) container={service} container_data={directory} container_zk={shell} container_prefix={prefix} ;;",
             node.name
         );
     }
-    format!("{text}  esac\n}}\n{}\n", without_lint_directives(COMPOSE))
+    format!("{text}  esac\n}}\n{}\n{}\n", without_lint_directives(ENGINE), without_lint_directives(COMPOSE))
 }
 
 fn without_lint_directives(text: &str) -> String {

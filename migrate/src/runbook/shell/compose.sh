@@ -63,7 +63,7 @@ use_compose() {
     case $3:${DOCKER_HOST:-} in
       start:ssh://* | start:tcp://*) progress "warning: $1 publishes its port only on the Docker host; run this script there" >&2 ;;
     esac
-    case $1 in controller-*) exit 0 ;; esac
+    case $1:$3 in controller-*:start) probe_ports "$1"; exit ;; controller-*) exit 0 ;; esac
 
     # With -f, Compose no longer merges these files.
     ! grep -qs "^ *$container:" "${PROJECT_FILE%.*}.override.yml" "${PROJECT_FILE%.*}.override.yaml" ||
@@ -75,14 +75,20 @@ use_compose() {
       [ "$(with_volumes "$1" 'test -e "$1/meta.properties" || echo empty' 2>/dev/null)" != empty ] ||
         lacks "its data in the volume of $container_data (copy it there with docker compose cp)" ;;
     esac
+
+    # Later steps and the way back stay open.
+    case ${gate_name:-} in controllers | brokers) probe_rollback "$1" || exit 1 ;; esac
+    [ "${gate_name:-}" != controllers ] || probe_running_broker "$1"
   )
+  ACCESS_ERROR='the project has the problems above' ACCESS_HINT='solve them, and run this step again'
 
   # The image has the ZooKeeper shell. Files with credentials are on the host, so they need the shell there.
   if [ -z "$ZK_JAAS" ] && ! zk_tls_settings | grep -i '^ *zookeeper\.ssl\.client\.enable *[=:] *true' >/dev/null; then
     zk_shell() (
       select_container "${CONTROLLER_NODES%% *}"
       [ $# = 0 ] || exec </dev/null
-      compose_in "$CONTROLLER_FILES" run --rm --no-deps -T --entrypoint "$container_zk" "$container" "$PROJECT_ZOOKEEPER" "$@"
+      # On the host's network, the controller has the JMX port.
+      compose_in "$CONTROLLER_FILES" run --rm --no-deps -T -e JMX_PORT= --entrypoint "$container_zk" "$container" "$PROJECT_ZOOKEEPER" "$@"
     )
   fi
 }
