@@ -48,9 +48,12 @@ impl ComposeProject {
     /// An env file in the folder cannot be read.
     pub fn override_file(&self, stage: Stage, folder: &Path) -> io::Result<String> {
         let mut document = json!({"services": {}});
+        let mut sources = String::new();
         for node in &self.nodes {
             let Some(own_stage) = node.stage_in(stage) else { continue };
             let environment = NodeEnvironment::read(node, own_stage, folder)?;
+            // The quotes of JSON keep any path on one line.
+            sources += &format!("# {}\n", json!(folder.join(node.env_file(own_stage)).display().to_string()));
             if !node.is_new {
                 document["services"][&node.service] = changed_fields(node, &environment);
                 continue;
@@ -71,9 +74,12 @@ impl ComposeProject {
         }
         let remark = match stage {
             Stage::Rollback => "Your file alone has these settings.",
-            _ => "It needs Docker Compose 2.24.4 or newer. Null removes a variable.",
+            _ => {
+                "It needs Docker Compose 2.24.4 or newer. Null removes a variable.\n\
+                # To change a variable, edit its file below, and run `kr migrate prepare` again."
+            }
         };
-        Ok(format!("# Override for phase {}. {remark}\n{text}", stage.phase()))
+        Ok(format!("# Override for phase {}. {remark}\n{sources}{text}", stage.phase()))
     }
 
     /// Returns the service of a new controller. `items` are added to its lists.

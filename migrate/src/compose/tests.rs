@@ -203,7 +203,7 @@ fn overrides_publish_the_controllers() {
     );
 
     let last = project.override_file(Stage::Finalize, folder.path()).unwrap();
-    assert!(last.contains("127.0.0.1:9094:9094"), "{last}");
+    assert!(last.contains("127.0.0.1:9094:9094") && last.contains("/F-dual-write/broker-1.env"), "{last}");
 }
 
 #[test]
