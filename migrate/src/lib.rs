@@ -25,6 +25,7 @@ pub mod phase;
 pub mod runbook;
 pub mod secrets;
 pub mod source;
+pub mod state;
 pub mod timeline;
 pub mod tree;
 pub mod verify;

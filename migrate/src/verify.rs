@@ -22,8 +22,10 @@ use crate::secrets::Mask;
 use crate::source::metadata_log::MetadataLog;
 
 mod brokers;
+mod request;
 
 pub use brokers::BrokerMetadata;
+pub use request::request_broker_metadata;
 
 /// A point of the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

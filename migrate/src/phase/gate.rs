@@ -154,6 +154,8 @@ pub struct Decision {
     pub conditions: Vec<Condition>,
     /// True if the node is down, so that its restart interrupts nothing.
     pub is_down: bool,
+    /// KRaft controller that `/controller` names.
+    pub active_controller: Option<i32>,
 }
 
 impl Decision {
@@ -165,7 +167,10 @@ impl Decision {
         match (self.answer, subject) {
             (Answer::Go, Some(node)) if self.is_down => format!("GO (down): start {node} with its new file"),
             (Answer::Go, Some(node)) => format!("GO: {node} is next"),
-            (Answer::Go, None) => format!("GO: {}", instruction(*goal)),
+            (Answer::Go, None) => match self.active_controller.filter(|_| *goal == Goal::Final) {
+                Some(id) => format!("GO: {}, {id} last: it is the active controller", instruction(*goal)),
+                None => format!("GO: {}", instruction(*goal)),
+            },
             (Answer::Done, node) => {
                 format!("DONE: nothing to do for {}", node.as_deref().unwrap_or("this step"))
             }
@@ -221,7 +226,10 @@ pub fn gate(facts: &Facts, assessment: &Assessment, request: &Request) -> Decisi
         Some(_) => Answer::Wait,
     };
     let is_restart = request.goal == Goal::Final || matches!(request.subject, Some(Subject::Broker(_)));
-    Decision { answer, conditions, is_down: is_restart && now.is_down() }
+    let controller = facts.zookeeper.as_ref().and_then(|zookeeper| zookeeper.controller());
+    let active_controller =
+        controller.filter(|controller| controller.is_kraft()).map(|controller| controller.id);
+    Decision { answer, conditions, is_down: is_restart && now.is_down(), active_controller }
 }
 
 /// Returns true if the node has what the step gives it.

@@ -33,11 +33,10 @@ pub use detect::DualWrite;
 pub use events::{MigrationEvent, events};
 pub use facts::{Facts, Health, Node, Quorum, ZooKeeper};
 pub use gate::{Answer, Decision, Goal, IMPOSSIBLE_AFTERWARDS, Request, gate};
-pub use outage::is_silence_undecided;
 pub use progress_checks::{PROGRESS_CHECKS, ProgressCheck, ProgressRule};
 pub use subject::Subject;
 pub use trouble::{Trouble, Urgency};
-pub use wait::unmet_condition;
+pub use wait::{awaited_step, is_phase_reached, is_silence_undecided, obstacle_to_phase, unmet_condition};
 
 /// State of a migration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -57,6 +56,13 @@ pub struct Assessment {
     pub dual_write: Option<DualWrite>,
     /// Problems, worst first.
     pub troubles: Vec<Trouble>,
+}
+
+impl Assessment {
+    /// Returns the problems that need action now.
+    pub fn alarms(&self) -> impl Iterator<Item = &Trouble> {
+        self.troubles.iter().filter(|trouble| trouble.urgency == Urgency::Alarm)
+    }
 }
 
 /// Determines the state of the migration.
@@ -88,20 +94,20 @@ pub fn assess(facts: &Facts) -> Assessment {
 
 /// Returns the step that ends an outage with its description, unless another problem comes first.
 fn way_out(facts: &Facts, assessment: &Assessment) -> Option<(Goal, String)> {
-    let goal = outage::way_out(facts, assessment.phase)?;
+    let out = outage::out_of_service(facts);
     let is_other_problem =
         |trouble: &Trouble| !trouble.is_outage() && (trouble.urgency != Urgency::Notice || is_away(trouble));
-    if assessment.troubles.iter().any(is_other_problem) {
+    if out.is_empty() || outage::is_leaderless(facts) || assessment.troubles.iter().any(is_other_problem) {
         return None;
     }
 
-    let advice = match goal {
-        Goal::DualWrite => {
-            format!("restart these brokers in KRaft mode now: {}", list(outage::out_of_service(facts)))
+    match assessment.phase? {
+        Phase::Hybrid => {
+            Some((Goal::DualWrite, format!("restart these brokers in KRaft mode now: {}", list(out))))
         }
-        _ => "roll back now".to_owned(),
-    };
-    Some((goal, advice))
+        Phase::Copy => Some((Goal::Handover, "roll back now".to_owned())),
+        _ => None,
+    }
 }
 
 /// Returns true if the problem is about brokers that do not run.

@@ -1,21 +1,22 @@
-//! Finds brokers that are registered but serve no metadata, the likely cause, and the step that ends the outage.
+//! Finds brokers that are registered but serve no metadata, and the likely cause.
 //!
 //! A broker in ZooKeeper mode does not fetch its metadata: the controller connects to it and sends it. If that fails,
 //! the broker stays registered and in the ISRs, so that the cluster looks healthy from every other side.
 
 use std::collections::BTreeSet;
 
-use super::detect::{in_kraft_mode, in_service};
-use super::progress_checks::NO_METADATA;
-use super::trouble::START_MS;
-use super::{Assessment, Facts, Goal, Node, Trouble, Urgency, list};
+use super::detect::{in_service, list};
+use super::{Facts, Node};
 use crate::timeline::Phase;
 
+/// Time that a node needs to go into service, apart from the recovery of a broker's logs.
+pub(super) const START_MS: i64 = 60_000;
+
 /// Time after which a broker that has stopped is no longer registered. `zookeeper.session.timeout.ms` is 18 seconds.
-const SESSION_MS: i64 = 30_000;
+pub(super) const SESSION_MS: i64 = 30_000;
 
 /// Returns the brokers that answer, but have no metadata. This is normal for a moment after their start.
-pub(super) fn without_metadata(facts: &Facts) -> BTreeSet<i32> {
+fn without_metadata(facts: &Facts) -> BTreeSet<i32> {
     facts.nodes.iter().filter(|node| node.lacks_metadata()).filter_map(|node| node.id).collect()
 }
 
@@ -31,8 +32,8 @@ pub(super) fn unresponsive(facts: &Facts, phase: Option<Phase>) -> BTreeSet<i32>
 }
 
 /// Returns true if only further polls can tell whether a broker has just stopped, or runs without answering.
-pub fn is_silence_undecided(facts: &Facts, assessment: &Assessment) -> bool {
-    registered_but_silent(facts, assessment.phase).iter().any(|(_, silent_ms)| *silent_ms <= SESSION_MS)
+pub(super) fn is_undecided(facts: &Facts, phase: Option<Phase>) -> bool {
+    registered_but_silent(facts, phase).iter().any(|(_, silent_ms)| *silent_ms <= SESSION_MS)
 }
 
 /// Returns the id of each such broker, and the duration of its silence. Brokers that start or shut down are left out.
@@ -77,62 +78,20 @@ fn has_had_time_to_start(facts: &Facts, id: i32) -> bool {
     in_zookeeper.max(in_log).is_some_and(|since_ms| facts.now_ms - since_ms > START_MS)
 }
 
-/// Returns the step that brings brokers without metadata back into service, if the scripts have one.
-pub(super) fn way_out(facts: &Facts, phase: Option<Phase>) -> Option<Goal> {
-    if out_of_service(facts).is_empty() {
-        return None;
-    }
-    match phase? {
-        Phase::Hybrid => Some(Goal::DualWrite),
-        Phase::Copy => Some(Goal::Handover),
-        _ => None,
-    }
-}
-
-/// Reports the brokers that answer without metadata.
-pub(super) fn no_metadata(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
-    let out = out_of_service(facts);
-    if out.is_empty() {
-        let starting = list(facts.nodes.iter().filter(|node| node.lacks_metadata()).map(Node::name));
-        let what = format!("brokers {starting} have received no metadata yet");
-        let remedy = "restart no other broker; this is normal for some seconds after a start";
-        return (!starting.is_empty()).then(|| Trouble::new(Urgency::Notice, NO_METADATA.id, what, remedy));
-    }
-
-    let what = format!(
-        "brokers {} are registered, but serve no metadata, so their clients can neither read nor write; {}",
-        list(&out),
-        likely_cause(facts, &out)
-    );
-    let remedy = match way_out(facts, assessment.phase) {
-        Some(Goal::DualWrite) if in_kraft_mode(facts).is_empty() => {
-            "restart them in KRaft mode, in which they fetch the metadata themselves: `plan.sh dual-write`; or roll back \
-            with `rollback.sh 2`, then 3"
-        }
-        Some(Goal::DualWrite) => {
-            "restart them in KRaft mode, in which they fetch the metadata themselves: `plan.sh dual-write`"
-        }
-        Some(_) => "roll back with `rollback.sh 2`, then 3",
-        None => NO_METADATA.fix,
-    };
-    Some(Trouble::new(Urgency::Alarm, NO_METADATA.id, what, remedy))
+/// Returns true if the controllers are known to have no leader.
+pub(super) fn is_leaderless(facts: &Facts) -> bool {
+    facts.quorum.as_ref().is_some_and(|quorum| quorum.leader.is_none() && quorum.refusal.is_none())
 }
 
 /// Names the controller that should send the metadata, and the addresses that the first of the brokers advertises.
-fn likely_cause(facts: &Facts, brokers: &BTreeSet<i32>) -> String {
+pub(super) fn likely_cause(facts: &Facts, brokers: &BTreeSet<i32>) -> String {
     let zookeeper = facts.zookeeper.as_ref();
     let controller = match zookeeper.map(|zookeeper| zookeeper.controller()) {
         Some(None) => return "no controller is active that could send it".to_owned(),
         Some(Some(controller)) if !controller.is_kraft() => {
             format!("the controller, broker {},", controller.id)
         }
-        _ if facts
-            .quorum
-            .as_ref()
-            .is_some_and(|quorum| quorum.leader.is_none() && quorum.refusal.is_none()) =>
-        {
-            return "no controller is active that could send it".to_owned();
-        }
+        _ if is_leaderless(facts) => return "no controller is active that could send it".to_owned(),
         _ => "the KRaft controller".to_owned(),
     };
 
@@ -142,17 +101,4 @@ fn likely_cause(facts: &Facts, brokers: &BTreeSet<i32>) -> String {
         Some((id, endpoints)) => format!("{cause} (broker {id} advertises {})", list(endpoints)),
         None => cause,
     }
-}
-
-/// Reports the brokers that keep their registration without answering.
-pub(super) fn no_answer(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
-    let silent = unresponsive(facts, assessment.phase);
-    let what = format!(
-        "brokers {} stay registered, but have answered no request for metadata for more than {} s",
-        list(&silent),
-        SESSION_MS / 1000
-    );
-    let remedy = "check that this machine reaches their advertised addresses; if it does, stop them and run the last step \
-        again, or roll back with WITHOUT=broker-ID";
-    (!silent.is_empty()).then(|| Trouble::new(Urgency::Alarm, NO_METADATA.id, what, remedy))
 }

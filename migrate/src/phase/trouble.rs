@@ -9,11 +9,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::detect::{controllers, has_two_controllers, in_zookeeper_mode};
+use super::outage::START_MS;
 use super::progress_checks::{
     BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_METADATA, NO_QUORUM, NOT_REGISTERED,
     ProgressCheck,
 };
-use super::{Assessment, Facts, ZooKeeper, list, outage, wrong_steps};
+use super::{Assessment, Facts, ZooKeeper, list, wrong_steps};
 use crate::checks::{ABOUT_RELEASE, Finding, MAX_IDLE_MS, Mark};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::Migration;
@@ -24,9 +25,6 @@ const STUCK_AFTER_MS: i64 = 90_000;
 
 /// Time that a planned restart of a broker may take.
 const RESTART_MS: i64 = 300_000;
-
-/// Time that a node needs to go into service, apart from the recovery of a broker's logs.
-pub(super) const START_MS: i64 = 60_000;
 
 /// Checks whose blockers keep the controllers from writing to ZooKeeper.
 const STOP_DUAL_WRITE: [&str; 3] = ["C01", "C16", "S03"];
@@ -107,8 +105,8 @@ const RULES: &[Rule] = &[
     cut_off,
     no_controller,
     leaderless,
-    outage::no_metadata,
-    outage::no_answer,
+    wrong_steps::no_metadata,
+    wrong_steps::no_answer,
     zookeeper_unreachable,
     flag_missing,
     dual_write_stalled,

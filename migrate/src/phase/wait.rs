@@ -1,9 +1,43 @@
-//! Additional conditions that must hold before a wait for a phase ends.
+//! Decides whether a wait for a phase ends, and describes what it still waits for.
 
 use std::collections::BTreeSet;
 
-use super::{Facts, Node, Subject, list};
+use super::{Assessment, Facts, Node, Subject, list, outage};
 use crate::timeline::Phase;
+
+/// Returns true if the requested phase is reached. The copy phase may have ended between two requests.
+pub fn is_phase_reached(wanted: Phase, phase: Option<Phase>) -> bool {
+    phase == Some(wanted) || wanted == Phase::Copy && phase > Some(Phase::Copy)
+}
+
+/// Describes why the wait cannot end even in the wanted phase: an unmet condition of that phase, or else the first alarm.
+pub fn obstacle_to_phase(wanted: Phase, facts: &Facts, assessment: &Assessment) -> Option<String> {
+    let first_alarm = assessment.alarms().next().map(|alarm| alarm.what.clone());
+    unmet_condition(wanted, facts).or(first_alarm)
+}
+
+/// Describes the next step towards the wanted phase. If that is the start of the controllers, names one that does not
+/// answer.
+pub fn awaited_step(wanted: Phase, facts: &Facts, assessment: &Assessment) -> String {
+    let awaits_controllers = wanted > Phase::ZooKeeper && assessment.phase == Some(Phase::ZooKeeper);
+    if awaits_controllers && let Some(controller) = silent_controller(facts) {
+        return controller;
+    }
+    assessment.next.clone()
+}
+
+/// Describes the first controller that does not answer.
+fn silent_controller(facts: &Facts) -> Option<String> {
+    let mut controllers = facts.nodes.iter().filter(|node| node.is_controller);
+    controllers.find_map(|node| {
+        Some(format!("the controller at {} does not answer: {}", node.address, node.seen.as_ref().err()?))
+    })
+}
+
+/// Returns true if only further polls can tell whether a broker has just stopped, or runs without answering.
+pub fn is_silence_undecided(facts: &Facts, assessment: &Assessment) -> bool {
+    outage::is_undecided(facts, assessment.phase)
+}
 
 /// Describes the missing condition of a phase; `None` if the next step may start. Controllers count only if they were
 /// given: no one should continue with half a quorum.
@@ -44,4 +78,18 @@ pub(super) fn quorum(facts: &Facts, restarting: Option<&Subject>) -> Option<Stri
     let absent = quorum.absent.iter().filter(|id| !is_restarting(**id)).map(ToString::to_string);
     let absent: BTreeSet<String> = absent.chain(silent.map(Node::name)).collect();
     (!absent.is_empty()).then(|| format!("controllers {} do not follow", list(absent)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn copy_phase_is_also_reached_after_it_has_ended() {
+        assert!(is_phase_reached(Phase::Hybrid, Some(Phase::Hybrid)));
+        assert!(!is_phase_reached(Phase::Hybrid, Some(Phase::DualWrite)));
+        assert!(!is_phase_reached(Phase::ZooKeeper, None));
+        assert!(is_phase_reached(Phase::Copy, Some(Phase::DualWrite)));
+        assert!(!is_phase_reached(Phase::Copy, Some(Phase::Brokers)));
+    }
 }

@@ -1,7 +1,9 @@
-//! Rules for the states that a step at the wrong time leaves, and for nodes that refuse or do not answer.
+//! Rules for the states that a step at the wrong time leaves, and for nodes that refuse, do not answer or serve
+//! no metadata.
 
-use super::detect::{has_two_controllers, silent_brokers};
-use super::progress_checks::{DUAL_WRITE_BEHIND, REFUSED, SILENT_BROKERS, TWO_CONTROLLERS};
+use super::detect::{has_two_controllers, in_kraft_mode, silent_brokers};
+use super::outage::{SESSION_MS, is_leaderless, likely_cause, out_of_service, unresponsive};
+use super::progress_checks::{DUAL_WRITE_BEHIND, NO_METADATA, REFUSED, SILENT_BROKERS, TWO_CONTROLLERS};
 use super::{Assessment, Facts, Trouble, Urgency, list};
 use crate::timeline::Phase;
 
@@ -54,4 +56,46 @@ pub(super) fn silent(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     (!names.is_empty()).then(|| {
         Trouble::of(Urgency::Notice, &SILENT_BROKERS, format!("brokers {} do not answer", list(names)))
     })
+}
+
+/// Reports the brokers that answer without metadata.
+pub(super) fn no_metadata(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
+    let out = out_of_service(facts);
+    if out.is_empty() {
+        let starting = list(facts.nodes.iter().filter(|node| node.lacks_metadata()).map(super::Node::name));
+        let what = format!("brokers {starting} have received no metadata yet");
+        let remedy = "restart no other broker; this is normal for some seconds after a start";
+        return (!starting.is_empty()).then(|| Trouble::new(Urgency::Notice, NO_METADATA.id, what, remedy));
+    }
+
+    let what = format!(
+        "brokers {} are registered, but serve no metadata, so their clients can neither read nor write; {}",
+        list(&out),
+        likely_cause(facts, &out)
+    );
+    let remedy = match assessment.phase.filter(|_| !is_leaderless(facts)) {
+        Some(Phase::Hybrid) if in_kraft_mode(facts).is_empty() => {
+            "restart them in KRaft mode, in which they fetch the metadata themselves: `plan.sh dual-write`; or roll back \
+            with `rollback.sh 2`, then 3"
+        }
+        Some(Phase::Hybrid) => {
+            "restart them in KRaft mode, in which they fetch the metadata themselves: `plan.sh dual-write`"
+        }
+        Some(Phase::Copy) => "roll back with `rollback.sh 2`, then 3",
+        _ => NO_METADATA.fix,
+    };
+    Some(Trouble::new(Urgency::Alarm, NO_METADATA.id, what, remedy))
+}
+
+/// Reports the brokers that keep their registration without answering.
+pub(super) fn no_answer(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
+    let silent = unresponsive(facts, assessment.phase);
+    let what = format!(
+        "brokers {} stay registered, but have answered no request for metadata for more than {} s",
+        list(&silent),
+        SESSION_MS / 1000
+    );
+    let remedy = "check that this machine reaches their advertised addresses; if it does, stop them and run the last step \
+        again, or roll back with WITHOUT=broker-ID";
+    (!silent.is_empty()).then(|| Trouble::new(Urgency::Alarm, NO_METADATA.id, what, remedy))
 }

@@ -9,7 +9,7 @@ use kr_text::causes::with_causes;
 
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::inputs::InputArgs;
-use super::state::StateReader;
+use super::state::StatePoller;
 use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
 use crate::output::severity::severity_parser;
@@ -205,23 +205,14 @@ impl Gate {
     /// Combines a decision with the results of the checks.
     fn of(decision: Decision, request: &Request, facts: &Facts) -> Self {
         let goal = request.goal;
-        let is_go = decision.answer == Answer::Go;
-        let controller = facts.zookeeper.as_ref().and_then(|zookeeper| zookeeper.controller());
-        let active_controller =
-            controller.filter(|controller| controller.is_kraft()).map(|controller| controller.id);
-
-        let mut verdict = decision.verdict(request);
-        let restarts_all_controllers = is_go && goal == Goal::Final && request.subject.is_none();
-        if restarts_all_controllers && let Some(id) = active_controller {
-            verdict = format!("{verdict}, {id} last: it is the active controller");
-        }
+        let verdict = decision.verdict(request);
 
         let mut gate = Self {
-            is_go,
+            is_go: decision.answer == Answer::Go,
             is_done: decision.answer == Answer::Done,
             phase: goal.phase().name(),
             conditions: decision.conditions,
-            active_controller,
+            active_controller: decision.active_controller,
             impossible_afterwards: if goal == Goal::Final {
                 IMPOSSIBLE_AFTERWARDS.to_vec()
             } else {
@@ -336,7 +327,7 @@ async fn read_facts(args: &GateArgs, request: &Request, context: &mut Context) -
     let mut inputs = args.inputs.read_without_cluster_state(context).await?;
     inputs.is_finalizing = request.goal == Goal::Final;
 
-    let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
+    let mut reader = StatePoller::from_inputs(&args.inputs);
     // No leaders are elected during the handover, so its changes do not wait for all of ZooKeeper to be read.
     let facts = match (request.goal, &request.subject) {
         (Goal::Handover, Some(_)) => reader.read_phase(context).await?,

@@ -3,7 +3,6 @@
 
 mod access;
 mod brief;
-mod broker_data;
 mod check;
 mod config;
 mod dry_run;

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use kr_kafka::properties::Properties;
 use kr_migrate::config::{Files, Stage, Voter};
 use kr_migrate::runbook::{Runbook, Step, has_only_old_folders, playbook, text};
+use kr_migrate::state::NODE_WAIT;
 use kr_text::settings_file::SettingsFile;
 
 use super::config::ControllerLayoutArgs;
 use super::machines::MachineArgs;
 use super::metadata::MetadataArgs;
-use super::nodes::NODE_WAIT;
 use super::properties::open_node;
 use super::report::{self, Form};
 use crate::commands::prelude::*;

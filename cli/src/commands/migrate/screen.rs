@@ -9,7 +9,7 @@ use clap::ArgMatches;
 use kr_client::Options;
 use kr_health::{Cause, CauseKind, Effects, Scope};
 use kr_kafka::finding::Severity;
-use kr_migrate::phase::{Assessment, Facts, Trouble, Urgency, assess};
+use kr_migrate::phase::{Assessment, Facts, Trouble, assess};
 use kr_migrate::timeline::Phase;
 use kr_monitor::poller::REQUEST_WAIT;
 use kr_monitor::snapshot::migration::{MigrationStatus, RegisteredController};
@@ -21,7 +21,7 @@ use tokio::sync::watch;
 
 use super::folder::{Folder, FolderArg, OptionValues, Reach};
 use super::inputs::InputArgs;
-use super::state::StateReader;
+use super::state::StatePoller;
 use crate::context::Context;
 use crate::error::CliError;
 use crate::process::io::Io;
@@ -58,7 +58,7 @@ pub fn follow_folder(
     let thread = std::thread::Builder::new().name("kr-tui-migration".to_owned()).spawn(move || {
         let mut context = Context::new(program, global, config, environment, Io::behind_screen());
         context.known_options = Some(brokers);
-        let reader = StateReader::new(&source, &metadata);
+        let reader = StatePoller::new(&source, &metadata);
         runtime.block_on(Box::pin(poll(reader, &status_sender, &alarm_sender, &mut context)));
     });
     thread.map_err(failed)?;
@@ -90,7 +90,7 @@ fn with_short_timeout(options: Options) -> Options {
 
 /// Reads the status until all receivers are dropped.
 async fn poll(
-    mut reader: StateReader<'_>,
+    mut reader: StatePoller<'_>,
     status_sender: &watch::Sender<Known<MigrationStatus>>,
     alarm_sender: &watch::Sender<Vec<Cause>>,
     context: &mut Context,
@@ -114,8 +114,7 @@ async fn poll(
 
 /// Returns the alarms about brokers that serve no metadata. To the poller, their cluster looks healthy or empty.
 fn outages(assessment: &Assessment) -> Vec<Cause> {
-    let outages = assessment.troubles.iter().filter(|trouble| trouble.is_outage());
-    outages.filter(|trouble| trouble.urgency == Urgency::Alarm).map(outage_cause).collect()
+    assessment.alarms().filter(|alarm| alarm.is_outage()).map(outage_cause).collect()
 }
 
 fn outage_cause(trouble: &Trouble) -> Cause {

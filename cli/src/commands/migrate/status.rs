@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use kr_migrate::checks::ABOUT_RELEASE;
 use kr_migrate::phase::{
-    self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, unmet_condition,
+    self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, awaited_step, is_phase_reached,
+    obstacle_to_phase,
 };
 use kr_migrate::runbook::{Route, RoutePosition};
 use kr_migrate::source::kafka::Mode;
@@ -19,7 +20,7 @@ use super::finding::SkippedChecks;
 use super::folder::{PLAN, ROLLBACK};
 use super::inputs::{InputArgs, Inputs};
 use super::route::write_route;
-use super::state::StateReader;
+use super::state::StatePoller;
 use crate::commands::prelude::*;
 
 declare!("migrate status", selects: Migration, needs: [], rights: []);
@@ -279,7 +280,7 @@ published!(Status, "migrate status");
 /// Runs `kr migrate status`.
 pub async fn run(args: &StatusArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut inputs = args.inputs.read_without_cluster_state(context).await?;
-    let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
+    let mut reader = StatePoller::from_inputs(&args.inputs);
     let exit = match args.wait {
         Some(wanted) => wait_for_phase(wanted, args.interval, &mut reader, &mut inputs, context).await,
         None => show_once(&mut reader, &mut inputs, context).await,
@@ -290,7 +291,7 @@ pub async fn run(args: &StatusArgs, context: &mut Context) -> Result<Exit, CliEr
 
 /// Prints the status with the findings of the checks.
 async fn show_once(
-    reader: &mut StateReader<'_>,
+    reader: &mut StatePoller<'_>,
     inputs: &mut Inputs,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
@@ -313,7 +314,7 @@ async fn show_once(
 async fn wait_for_phase(
     wanted: Phase,
     interval: Duration,
-    reader: &mut StateReader<'_>,
+    reader: &mut StatePoller<'_>,
     inputs: &mut Inputs,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
@@ -325,14 +326,14 @@ async fn wait_for_phase(
         let facts = reader.read_phase(context).await?;
         let assessment = assess(&facts);
         let is_in_phase = is_phase_reached(wanted, assessment.phase);
-        let obstacle = obstacle(wanted, &facts, &assessment);
+        let obstacle = obstacle_to_phase(wanted, &facts, &assessment);
         if is_in_phase && obstacle.is_none() {
             return context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]));
         }
 
         // The wait continues through the restart of a broker. There may be no controller for a moment during a failover,
         // so other alarms must occur twice.
-        let has_serious_alarm = alarms(&assessment).any(|alarm| !alarm.is_broker_down());
+        let has_serious_alarm = assessment.alarms().any(|alarm| !alarm.is_broker_down());
         if had_serious_alarm && has_serious_alarm {
             show_failed_wait(facts, reader, inputs, context).await?;
             return Ok(Exit::CONDITION);
@@ -346,7 +347,7 @@ async fn wait_for_phase(
         }
 
         // In another phase, the next step is more useful than the obstacle, unless something is wrong.
-        let is_troubled = reader.outage.is_some() || alarms(&assessment).next().is_some();
+        let is_troubled = reader.outage.is_some() || assessment.alarms().next().is_some();
         let waiting_for = match obstacle {
             Some(obstacle) if is_in_phase || is_troubled => obstacle,
             _ => awaited_step(wanted, &facts, &assessment),
@@ -356,45 +357,17 @@ async fn wait_for_phase(
     }
 }
 
-fn alarms(assessment: &Assessment) -> impl Iterator<Item = &Trouble> {
-    assessment.troubles.iter().filter(|trouble| trouble.urgency == Urgency::Alarm)
-}
-
-/// Describes why the wait cannot end even in the wanted phase: an unmet condition of that phase, or else the first alarm.
-fn obstacle(wanted: Phase, facts: &Facts, assessment: &Assessment) -> Option<String> {
-    let first_alarm = alarms(assessment).next().map(|alarm| alarm.what.clone());
-    unmet_condition(wanted, facts).or(first_alarm)
-}
-
-/// Describes the next step towards the wanted phase. If that is the start of the controllers, names one that does not
-/// answer.
-fn awaited_step(wanted: Phase, facts: &Facts, assessment: &Assessment) -> String {
-    let awaits_controllers = wanted > Phase::ZooKeeper && assessment.phase == Some(Phase::ZooKeeper);
-    if awaits_controllers && let Some(controller) = silent_controller(facts) {
-        return controller;
-    }
-    assessment.next.clone()
-}
-
 /// Prints the status with the findings of the checks, which explain the failure. Prints the last poll if they cannot be
 /// read.
 async fn show_failed_wait(
     last_poll: Facts,
-    reader: &mut StateReader<'_>,
+    reader: &mut StatePoller<'_>,
     inputs: &mut Inputs,
     context: &mut Context,
 ) -> Result<(), CliError> {
     let facts = reader.read_with_verdict(inputs, context).await.unwrap_or(last_poll);
     context.show(&Report::of(vec![Status::of(&facts, &assess(&facts), inputs)]))?;
     Ok(())
-}
-
-/// Describes the first controller that does not answer.
-fn silent_controller(facts: &Facts) -> Option<String> {
-    let mut controllers = facts.nodes.iter().filter(|node| node.is_controller);
-    controllers.find_map(|node| {
-        Some(format!("the controller at {} does not answer: {}", node.address, node.seen.as_ref().err()?))
-    })
 }
 
 fn timeout_error(wanted: Phase, wait_timeout: Duration, unmet_condition: Option<String>) -> CliError {
@@ -409,23 +382,4 @@ fn timeout_error(wanted: Phase, wait_timeout: Duration, unmet_condition: Option<
 
 fn name(phase: Option<Phase>) -> String {
     phase.map_or_else(|| "phase unknown".to_owned(), |phase| format!("phase {phase}"))
-}
-
-/// Returns true if the requested phase is reached. The copy phase may have ended between two requests.
-fn is_phase_reached(wanted: Phase, phase: Option<Phase>) -> bool {
-    phase == Some(wanted) || wanted == Phase::Copy && phase > Some(Phase::Copy)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn copy_phase_is_also_reached_after_it_has_ended() {
-        assert!(is_phase_reached(Phase::Hybrid, Some(Phase::Hybrid)));
-        assert!(!is_phase_reached(Phase::Hybrid, Some(Phase::DualWrite)));
-        assert!(!is_phase_reached(Phase::ZooKeeper, None));
-        assert!(is_phase_reached(Phase::Copy, Some(Phase::DualWrite)));
-        assert!(!is_phase_reached(Phase::Copy, Some(Phase::Brokers)));
-    }
 }

@@ -10,8 +10,8 @@ use kr_migrate::verify::{self, Comparison, Cut, VerifyError};
 use super::folder::{FolderArg, Reach};
 use super::inputs::InputArgs;
 use super::metadata::MetadataArgs;
+use super::nodes;
 use super::source::{SourceArgs, TargetArgs};
-use super::{broker_data, nodes};
 use crate::commands::prelude::*;
 
 declare!("migrate verify", selects: Migration, needs: [], rights: []);
@@ -339,7 +339,7 @@ async fn compare(
     comparison.with_cluster(&model, kraft_cluster_id.as_deref());
     if sides.with_brokers && nodes::is_named(context) {
         let client = context.client().await?;
-        let reported = broker_data::request_all(&client).await?;
+        let reported = verify::request_broker_metadata(&client).await?;
         let latest_image = log.image_at(log.end).map_err(|error| failed(error.into()))?;
         comparison.with_brokers(&reported, &latest_image, kraft_cluster_id.as_deref());
     }

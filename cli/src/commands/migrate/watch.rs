@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::folder::{FolderArg, Reach};
 use super::metadata::MetadataArgs;
 use super::source::SourceArgs;
-use super::state::StateReader;
+use super::state::StatePoller;
 use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
@@ -90,7 +90,7 @@ struct MigrationEventRow<'a> {
 pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliError> {
     let end = args.span.map(|span| Instant::now() + span);
     let mut before: Option<(Facts, Assessment)> = None;
-    let mut reader = StateReader::new(&args.source, &args.metadata);
+    let mut reader = StatePoller::new(&args.source, &args.metadata);
     loop {
         context.start_poll();
         let facts = reader.read_phase(context).await?;

@@ -103,3 +103,10 @@ fn registrations_replace_the_list_of_a_broker_without_metadata() {
     assert_eq!(beside(&[1], "alias:1"), [(1, "alias:1".to_owned())]);
     assert_eq!(beside(&[1, 2], "alias:1"), []);
 }
+
+#[test]
+fn way_out_of_an_outage_is_not_advised_while_the_controller_restarts() {
+    let mut facts = without_controller(Phase::Hybrid, 10_000);
+    facts.nodes[1].seen.as_mut().unwrap().lacks_metadata = true;
+    assert_eq!((worst(&facts), assess(&facts).next_goal), (Some((Urgency::Alarm, "M14")), None));
+}

@@ -2,9 +2,10 @@
 
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigTarget, Listing};
 use kr_client::{Client, Error};
-use kr_migrate::verify::BrokerMetadata;
 use kr_text::causes::with_causes;
 use kr_wire::error_code::ErrorCode;
+
+use super::BrokerMetadata;
 
 /// Number of topics per config request. The response has about 2 KB per topic.
 const CONFIGS_AT_ONCE: usize = 1_000;
@@ -13,7 +14,7 @@ const CONFIGS_AT_ONCE: usize = 1_000;
 ///
 /// # Errors
 /// No broker responds.
-pub(super) async fn request_all(client: &Client) -> Result<BrokerMetadata, Error> {
+pub async fn request_broker_metadata(client: &Client) -> Result<BrokerMetadata, Error> {
     let cluster = client.describe_cluster().await?;
     let topics = client.list_topics().await?;
     let mut reported = BrokerMetadata { cluster_id: cluster.cluster_id, ..BrokerMetadata::default() };
