@@ -133,6 +133,11 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
 }
 
 fn unreachable_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
+    // Several such brokers could not replicate either, so they may run otherwise than the file says. ZooKeeper tells.
+    let is_guess =
+        facts.zookeeper.is_none() && given(facts).iter().filter(|node| node.is_broker()).count() > 1;
+    let severity = if is_guess { Severity::Warning } else { Severity::Blocker };
+
     let mut found = Vec::new();
     for node in given(facts) {
         let Some(repair) = InnerListener::missing_from(node) else { continue };
@@ -142,7 +147,7 @@ fn unreachable_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
         let mut evidence =
             vec![format!("advertises {} between brokers, and needs {variables}", repair.loopback)];
         evidence.extend(repair.other_changes);
-        found.push(Symptom::of(&node.name, evidence.join(" and ")));
+        found.push(Symptom::of(&node.name, evidence.join(" and ")).at(severity));
     }
     found
 }
