@@ -1,4 +1,4 @@
-"""Podman with the image of `kr`, in namespaces of its own.
+"""Podman in namespaces of its own.
 
 Containers and clients have only a private network, so they can pull and contact nothing. The storage is in memory. When the
 service ends, the kernel ends every container.
@@ -41,7 +41,7 @@ default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
 
 
 class Podman:
-    """Podman's service, which has loaded an image of the program under test."""
+    """Podman's service, which starts without images."""
 
     def __init__(self):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="kr-image-"))
@@ -55,15 +55,15 @@ class Podman:
         }
         namespaces = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
         self._service = Background([*namespaces, "sh", "-c", _SERVICE], self.home / "service.out", env=self.env)
+        until("podman listens", lambda: self._service.running() and (self.home / "podman.sock").exists())
 
     def load(self):
-        """Builds the image, and loads it when the service is ready."""
+        """Builds the image of the program under test, and loads it."""
         program, notices = self.home / "kr", self.home / "notices"
         run(["strip", "-o", program, KR])
         notices.mkdir()
         shutil.copy(ROOT / "LICENSE-MIT", notices)
         archive = run([ROOT / "packaging/image/build", program, notices, self.home], seconds=600).stdout.decode().strip()
-        until("podman listens", lambda: self._service.running() and (self.home / "podman.sock").exists())
         self("load", "--input", archive)
 
     def close(self):

@@ -1,10 +1,11 @@
-"""Migrates Compose projects with the files of `kr migrate prepare` as they are. The real Compose merges them; no real engine runs."""
+"""Migrates Compose projects with the files of `kr migrate prepare` as they are, with the real Compose client on Podman."""
 
+import functools
 import itertools
 import json
 import os
 import pathlib
-import shlex
+import re
 import shutil
 import sys
 import tempfile
@@ -12,10 +13,12 @@ import time
 import unittest
 
 from cluster import KR
-from compose.engine import CLIENT, Container, merge
-from compose.images import StartRefused
-from compose.setups import BITNAMI, CLUSTER_ID, CONFLUENT, DEBEZIUM, OLD_BITNAMI, export
-from machines import is_isolated, run_isolated
+from compose.client import CLIENT, merge
+from compose.ledger import Ledger, repeating
+from compose.local_image import load_images
+from compose.setups import BITNAMI, CLUSTER_ID, CONFLUENT, DEBEZIUM, HOST_NETWORK, LOCALHOST, OLD_BITNAMI, PASSWORD, export
+from compose.volumes import Container
+from podman import Podman
 from waiting import run
 
 # Mode of the brokers and of the controllers. None means that they do not run.
@@ -27,38 +30,44 @@ MODES = {
     "G-final": ("kraft", "kraft"),
 }
 FORWARD = ("B-controllers", "C-brokers", "F-dual-write")
+# Longest failover: ZooKeeper's session timeout of 18 seconds, and the 10 seconds in which a client gives up a lost address.
+FAILOVER_SECONDS = 28
+# While a rollback hands over to a broker, no controller runs, and /migration is still to be deleted.
+HANDOVER_PROBLEMS = ("STUCK M06", "STUCK Q10")
 
 
 @unittest.skipUnless(CLIENT.exists(), "Docker Compose is installed only with micromamba")
 class ProjectCase(unittest.TestCase):
-    def write_project(self, setup, brokers):
-        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kr-compose-", ignore_cleanup_errors=True)))
+    def write_project(self, text):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kr-compose-")))
         self.file = self.home / "shop" / "compose.yml"
         self.folder = self.home / "shop" / "migration"
         self.file.parent.mkdir()
-        self.file.write_text(setup.file(brokers))
+        self.file.write_text(text)
 
         programs = self.home / "bin"
         programs.mkdir()
         (programs / "kr").symlink_to(KR)
-        paths = [f"PYTHONPATH={pathlib.Path(__file__).parent}", f"KR_INTEROP_CACHE={os.environ['KR_INTEROP_CACHE']}"]
-        docker = shlex.join(["env", *paths, sys.executable, "-B", "-m", "compose", str(self.home)])
-        (programs / "docker").write_text(f'#!/bin/sh\nexec {docker} "$@"\n')
+        (programs / "docker").write_text(f'#!/bin/sh\n[ "$1" = compose ] && shift && exec {CLIENT} "$@"\n')
         (programs / "docker").chmod(0o755)
         self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(self.home)}
 
-    def kr(self, *words, **options):
-        return run([KR, *words], env=self.env, **options).stdout.decode()
+    def call(self, *command, **options):
+        return run(command, env=self.env, **options)
 
-    def prepare(self, *options):
-        self.kr("migrate", "prepare", self.folder, "--properties", self.file, *options)
+    def kr(self, *words, **options):
+        return self.call(KR, *words, **options).stdout.decode()
+
+    def prepare(self, *words, **options):
+        return self.kr("migrate", "prepare", self.folder, "--properties", self.file, *words, **options)
 
 
 class StartRulesSuite(ProjectCase):
-    """Creates the containers of every phase, without running them."""
+    """Applies the start rules of Bitnami's and Debezium's images to the services of every phase, without running them."""
 
-    def check_node(self, container, mode, role):
-        start = container.configure()
+    def check_node(self, project, service, mode, role):
+        container = self.containers.setdefault(service, Container(self.home))
+        start = container.replace(project["services"][service])
         settings = start.settings
         is_kraft = role == "controller" or mode == "kraft"
         self.assertEqual(role if is_kraft else None, settings.get("process.roles"))
@@ -69,32 +78,31 @@ class StartRulesSuite(ProjectCase):
         if mode != "zookeeper":
             self.assertIn(f"{settings['controller.listener.names']}:", settings["listener.security.protocol.map"])
             hosts = [voter.split("@")[1].split(":")[0] for voter in settings["controller.quorum.voters"].split(",")]
-            self.assertCountEqual([name for name in container.project["services"] if name.startswith("controller")], hosts)
+            self.assertCountEqual([name for name in project["services"] if name.startswith("controller")], hosts)
         if role == "controller":
             address = settings.get("advertised.listeners", settings["listeners"]).split("://")[1]
             self.assertIn(f"{settings['node.id']}@{address}", settings["controller.quorum.voters"].split(","))
-            self.assertIn(address.split(":")[1], [port["published"] for port in container.state()["service"]["ports"]])
+            self.assertIn(address.split(":")[1], [port["published"] for port in project["services"][service]["ports"]])
 
         data = container.locate(settings["log.dirs"])
         self.assertTrue(data.is_relative_to(self.home / "volumes"), f"{data} is in no named volume")
         identity = (settings.get("node.id") or settings["broker.id"], data)
-        self.assertEqual(self.identities.setdefault(container.name, identity), identity)
+        self.assertEqual(self.identities.setdefault(service, identity), identity)
 
     def check_phase(self, phase, *overrides):
         project = merge([self.file, *overrides])
         modes = dict(zip(("broker", "controller"), MODES[phase]))
-        for name, service in project["services"].items():
+        for name in project["services"]:
             role = "controller" if name.startswith("controller") else "broker"
             if name != "zookeeper" and modes[role]:
                 with self.subTest(phase=phase, service=name):
-                    container = Container(self.home, project, name)
-                    container.create(service)
-                    self.check_node(container, modes[role], role)
+                    self.check_node(project, name, modes[role], role)
 
     def test_every_phase_starts_in_its_mode_with_its_data(self):
-        for setup, brokers in itertools.product((CONFLUENT, BITNAMI, OLD_BITNAMI, DEBEZIUM), (1, 3)):
+        for setup, brokers in itertools.product((BITNAMI, OLD_BITNAMI, DEBEZIUM), (1, 3)):
             with self.subTest(image=setup.kafka, prefix=setup.prefix, brokers=brokers):
-                self.write_project(setup, brokers)
+                self.write_project(setup.file(brokers))
+                self.containers = {}
                 self.identities = {}
                 self.check_phase("A-zookeeper")
                 (self.home / "zk.json").write_text(export(brokers))
@@ -109,104 +117,223 @@ class StartRulesSuite(ProjectCase):
                 self.assertCountEqual(self.identities, merge([self.file])["services"])
                 self.assertEqual(2 * brokers, len({data for _, data in self.identities.values()}))
 
-    def test_stand_in_keeps_only_volumes_and_refuses_kraft_without_cluster_id(self):
-        self.write_project(CONFLUENT, 1)
-        project = merge([self.file])
-        service = project["services"]["kafka1"]
-        container = Container(self.home, project, "kafka1")
-        container.create(service)
-        paths = ("/var/lib/kafka/data/log", "/tmp/log")
-        for path in paths:
-            container.locate(path).touch()
 
-        service["environment"]["KAFKA_PROCESS_ROLES"] = "broker"
-        container.create(service)
-        self.assertEqual([True, False], [container.locate(path).exists() for path in paths])
-        self.assertRaisesRegex(StartRefused, "CLUSTER_ID", container.configure)
+@unittest.skipUnless(os.geteuid() == 0, "podman's namespaces need root")
+class EngineCase(ProjectCase):
+    @classmethod
+    def setUpClass(cls):
+        # The runner prints the report of `cluster` after a failure.
+        cls.podman = cls.cluster = Podman()
+        cls.addClassCleanup(cls.podman.close)
+        load_images(cls.podman)
 
-
-@unittest.skipUnless(os.getuid() == 0, "the containers need root")
-class MigrationSuite(ProjectCase):
-    """Runs the services as Apache Kafka."""
+    def call(self, *command, **options):
+        return run(self.podman.on_host(*command), env=self.podman.env | self.env, **{"seconds": 900} | options)
 
     def compose(self, *words):
-        return run([self.home / "bin" / "docker", "compose", "-f", self.file, *words], env=self.env, seconds=900).stdout.decode()
+        return self.call(CLIENT, "--file", self.file, *words).stdout.decode()
 
     def client(self, *words, **options):
-        return self.kr(*words, "-b", "localhost:9092", "--timeout=3m", seconds=240, **options)
+        return self.kr(*words, "-b", self.bootstrap, "--timeout=3m", **options)
 
-    def write_records(self):
-        records = [str(len(self.records) + index) for index in range(30)]
-        self.client("produce", "orders", stdin="\n".join(records).encode())
-        self.records += records
+    def start(self, text, brokers=1):
+        self.podman.clear()
+        self.write_project(text)
+        self.brokers = brokers
+        self.bootstrap = ",".join(f"localhost:{9092 + index}" for index in range(brokers))
+        self.apply()
+
+    def apply(self, *options):
+        self.compose("up", "--detach", "--timeout=300", *options)
+        self.client("wait", f"--for=brokers={self.brokers}", "--for=isr-full")
+
+    def replace_broker(self):
+        """Without --no-deps, Podman gets a new ZooKeeper too, which keeps the old session of the broker and rejects the new one."""
+        self.apply("--force-recreate", "--no-deps", "kafka1")
+
+    def edit(self, old, new):
+        text = self.file.read_text()
+        self.assertIn(old, text)
+        self.file.write_text(text.replace(old, new))
+
+    def run_script(self, script, step, code=0):
+        """Runs a step, checks its exit code, and returns its output."""
+        began = time.monotonic()
+        done = self.call("sh", "-c", 'sh "$@" 2>&1', "sh", self.folder / script, step, check=False)
+        output = done.stdout.decode()
+        print(f"--- {script} {step}: {time.monotonic() - began:.0f} s\n{output}", file=sys.stderr, flush=True)
+        self.assertEqual(code, done.returncode)
+        return output
+
+
+class FirstChangeSuite(EngineCase):
+    """Gives the script files that pass the offline checks, and do not fit the running project."""
+
+    def check_stop(self, *parts):
+        before = self.podman.text("ps", "--all", "--quiet")
+        output = self.run_script("plan.sh", "controllers", code=1)
+
+        for part in (*parts, "nothing was changed"):
+            self.assertIn(part, output)
+        self.assertNotIn(PASSWORD, output)
+        self.assertEqual(before, self.podman.text("ps", "--all", "--quiet"))
+
+    def check_stop_with_variable(self, phase, service, variable, *parts):
+        """Replaces the override of a phase by the merged project with one more variable, and then restores it."""
+        path = self.folder / phase / "compose.yml"
+        generated = path.read_text()
+        project = merge([self.file, path])
+        project["services"][service]["environment"].update([variable.split("=", 1)])
+        path.write_text(json.dumps(project))
+
+        self.check_stop(*parts)
+        path.write_text(generated)
+
+    def test_changed_rollback_moved_listener_and_taken_port_stop_the_script(self):
+        self.start(HOST_NETWORK)
+        self.prepare("--zookeeper=localhost:2181", "-b", self.bootstrap)
+
+        self.check_stop_with_variable("A-zookeeper", "kafka1", f"TOKEN={PASSWORD}", "would change the service kafka1: TOKEN\n")
+        listeners = "KAFKA_LISTENERS=INSIDE://:19092,OUTSIDE://:29092"
+        self.check_stop_with_variable("C-brokers", "kafka1", listeners, "would move the listener OUTSIDE", "port 29092")
+        self.check_stop_with_variable("B-controllers", "controller-3001", "KAFKA_JMX_PORT=9101", "in use on its network: 9101\n")
+
+        # The second run finds the ports of the running controller.
+        for step in ("controllers", "controllers", "brokers"):
+            self.assertNotIn("warning:", self.run_script("plan.sh", step))
+
+    def test_address_that_leads_elsewhere_stops_the_script(self):
+        # The name leads the broker to itself, and other containers to ZooKeeper.
+        text = CONFLUENT.file(1).replace("INSIDE://kafka1", "INSIDE://inside")
+        text = text.replace("  zookeeper:\n", "  zookeeper:\n    networks: {default: {aliases: [inside]}}\n")
+        self.start(text.replace("  kafka1:\n", "  kafka1:\n    hostname: inside\n"))
+        self.prepare("--zookeeper=localhost:2181")
+        self.check_stop("controller-3001 cannot connect to broker-1 at inside:19092")
+
+        self.edit("inside:19092", "inside:2181")
+        self.replace_broker()
+        self.prepare("--zookeeper=localhost:2181")
+        self.check_stop("controller-3001 reaches another program than broker-1 at inside:2181")
+
+    def test_published_port_of_another_project_stops_the_script(self):
+        self.start(CONFLUENT.file(1))
+        self.prepare("--zookeeper=localhost:2181")
+
+        self.podman("run", "--detach", "--publish=127.0.0.1:9093:80", CONFLUENT.kafka, "sleep", "infinity")
+        self.check_stop("the engine cannot start a container of the service controller-3001", "if port 9093 of the host is in use")
+
+
+class MigrationSuite(EngineCase):
+    """Migrates while a producer writes, and while `kr migrate status` runs."""
+
+    def open_ledger(self):
+        """Creates the topic, and measures for how long writes may stop."""
+        self.client("topic", "create", "orders", "-p", 1, "-r", self.brokers)
+        self.ledger = Ledger(self.produce)
+        self.topics = itertools.count()
+
+        self.allowed_delay = FAILOVER_SECONDS
+        if self.brokers == 1:
+            restart = self.ledger.longest_delay_during(self.replace_broker)
+            self.allowed_delay += restart
+            print(f"--- a restart stops writes for {restart:.1f} s", file=sys.stderr)
+
+    def produce(self, record):
+        """Returns false if nothing was sent: after its start, a broker knows no topics until the controller has told it."""
+        done = self.call(KR, "produce", "orders", "-b", self.bootstrap, "--timeout=3m", stdin=record.encode(), check=False)
+        if b"cannot find topic" in done.stderr:
+            return False
+        self.assertEqual(0, done.returncode, done.stderr.decode())
+        return True
+
+    def find_alarms(self, expected):
+        done = self.call(KR, "migrate", "status", self.folder, check=False)
+        lines = re.findall("^(?:ALARM|STUCK).*", (done.stdout + done.stderr).decode(), re.MULTILINE)
+        self.alarms |= {line for line in lines if not line.startswith(expected)}
 
     def run_steps(self, script, *steps):
-        """Runs steps that must succeed, and writes records after each."""
+        """Runs steps that must succeed. Returns the output of the last one."""
+        outputs = []
         for step in steps:
-            began = time.monotonic()
-            done = run(["sh", "-c", 'sh "$@" 2>&1', "sh", self.folder / script, step], env=self.env, check=False, seconds=900)
-            print(f"--- {script} {step}: {time.monotonic() - began:.0f} s\n{done.stdout.decode()}", file=sys.stderr, flush=True)
-            self.assertEqual(0, done.returncode)
-            self.write_records()
+            expected = HANDOVER_PROBLEMS if (script, step) == ("rollback.sh", "2") else ()
+            with repeating(functools.partial(self.find_alarms, expected), pause=2):
+                delay = self.ledger.longest_delay_during(lambda step=step: outputs.append(self.run_script(script, step)))
+            print(f"--- writes stopped for {delay:.1f} s; alarms so far: {sorted(self.alarms)}", file=sys.stderr, flush=True)
+
+            self.assertLess(delay, self.allowed_delay)
+            self.check_controller()
+        return outputs[-1]
+
+    def check_controller(self):
+        """Checks that the controller reaches the brokers: only then does a new topic get its leaders."""
+        topic = f"new-{next(self.topics)}"
+        self.client("topic", "create", topic, "-p", 1, "-r", self.brokers)
+        self.client("produce", topic, stdin=b"first")
+
+    def check_records(self):
+        self.assertEqual(self.ledger.records, self.client("consume", "orders").split())
 
     def check_phase(self, name):
         self.assertEqual(name, json.loads(self.kr("migrate", "status", self.folder, "-o", "json"))["items"][0]["name"])
-        self.assertCountEqual(self.records, self.client("consume", "orders").split())
+        self.check_records()
 
-    def check_final_file(self, brokers):
-        shutil.copy(self.folder / "compose.final.yml", self.file)
-        shutil.rmtree(self.folder)
-        self.compose("up", "-d", "--remove-orphans", "-t", 300)
-        self.assertFalse(Container(self.home, merge([self.file]), "zookeeper").state())
-
-        # Even if the final file changes no service, new containers must start from it.
-        nodes = sorted(merge([self.file])["services"], reverse=True)
-        self.compose("stop", "-t", 300, *nodes)
-        self.compose("rm", "-f")
-        self.compose("up", "-d")
-        self.client("wait", f"--for=brokers={brokers}", "--for=isr-full")
-
-        self.client("topic", "create", "after")
-        self.write_records()
-        self.assertCountEqual(self.records, self.client("consume", "orders").split())
-
-    def run_migration(self, brokers, with_rollback):
-        self.records = []
-        self.compose("up", "-d")
-        self.client("wait", f"--for=brokers={brokers}")
-        self.client("topic", "create", "orders", "-p", 3, "-r", brokers)
-        self.write_records()
+    def migrate_and_roll_back(self):
+        self.alarms = set()
         self.prepare("--zookeeper=localhost:2181")
-
         self.run_steps("plan.sh", "zookeeper", "controllers", "brokers", "dual-write")
         self.check_phase("dual-write")
-        if with_rollback:
-            self.run_steps("rollback.sh", "1", "2", "3")
-            self.check_phase("zookeeper")
-            self.run_steps("plan.sh", "controllers", "brokers", "dual-write")
 
-        self.run_steps("plan.sh", "final", "clean-up")
+        self.run_steps("rollback.sh", "1", "2", "3")
+        self.check_phase("zookeeper")
+
+    def migrate_to_the_end(self):
+        output = self.run_steps("plan.sh", "controllers", "brokers", "dual-write", "final", "clean-up")
         self.check_phase("final")
-        self.check_final_file(brokers)
 
-    def migrate(self, setup, brokers, with_rollback=False):
-        if not is_isolated():
-            run_isolated(self)
-            return
+        # This container belongs to the same project.
+        other_file = self.file.with_name("tools.yml")
+        other_file.write_text(f"services: {{tool: {{image: '{CONFLUENT.kafka}', command: [sleep, infinity]}}}}")
+        self.call(CLIENT, "--file", other_file, "up", "--detach")
+        for command in re.findall("`((?:cp|docker) [^`]*)`", output):
+            self.call("sh", "-c", command)
+        services = [*merge([self.file])["services"], "tool"]
+        self.assertNotIn("zookeeper", services)
+        self.assertCountEqual([f"shop-{service}-1" for service in services], self.podman.containers())
 
-        self.write_project(setup, brokers)
-        try:
-            self.run_migration(brokers, with_rollback)
-        except Exception:
-            for log in self.home.glob("containers/*/*/log"):
-                print(f"--- {log.parent.name}\n{log.read_text(errors='replace')[-2000:]}", file=sys.stderr)
-            raise
+        # Even if the final file changes no service, new containers must start from it.
+        shutil.rmtree(self.folder)
+        self.compose("stop", "--timeout=300", *(f"kafka{index + 1}" for index in range(self.brokers)))
+        self.apply("--force-recreate")
+        self.check_controller()
+        self.ledger.write()
+        self.check_records()
 
-    def test_three_confluent_brokers_migrate(self):
-        self.migrate(CONFLUENT, 3)
+    def test_one_broker_migrates_and_rolls_back(self):
+        self.start(CONFLUENT.file(1))
+        self.open_ledger()
 
-    def test_one_bitnami_broker_migrates_after_a_rollback(self):
-        self.migrate(OLD_BITNAMI, 1, with_rollback=True)
+        self.migrate_and_roll_back()
+        self.assertEqual(set(), self.alarms)
 
-    def test_one_debezium_broker_migrates(self):
-        self.migrate(DEBEZIUM, 1)
+    def test_three_brokers_migrate_after_a_rollback(self):
+        self.start(CONFLUENT.file(3), brokers=3)
+        self.open_ledger()
+
+        self.migrate_and_roll_back()
+        self.migrate_to_the_end()
+        self.assertEqual(set(), self.alarms)
+
+    def test_localhost_broker_migrates_after_the_printed_repair_and_a_rollback(self):
+        self.start(LOCALHOST)
+        self.open_ledger()
+
+        blocked = self.prepare("--zookeeper=localhost:2181", check=False)
+        variables = dict(re.findall(r"(KAFKA_\w+)=(\S+)", blocked))
+        self.assertIn("KAFKA_INTER_BROKER_LISTENER_NAME", variables, blocked)
+        repair = "".join(f"      {name}: {value}\n" for name, value in variables.items())
+        self.edit("      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092\n", repair)
+        self.replace_broker()
+
+        self.migrate_and_roll_back()
+        self.migrate_to_the_end()
+        self.assertEqual(set(), self.alarms)

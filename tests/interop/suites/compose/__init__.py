@@ -1,1 +1,1 @@
-"""A stand-in for Docker Compose and its engine, for migrations of Compose projects."""
+"""Compose projects for migrations: their files, the start rules of their images, and an image that runs on Podman."""

@@ -1,7 +1,7 @@
-"""Start rules of the Kafka images: the settings that a set of variables yields, and the variables that an image refuses.
+"""Start rules of the images that do not run here: the settings that variables yield, and the variables that an image refuses.
 
-The rules follow the public start scripts of confluentinc/cp-kafka 7.9.2, bitnami/kafka 3.7 and debezium/kafka 3.1. They share nothing
-with `kr`. TLS, SASL and mounted properties files are left out.
+The rules follow the public start scripts of bitnami/kafka 3.7 and debezium/kafka 3.1. They share nothing with `kr`.
+TLS, SASL and mounted properties files are left out.
 """
 
 import dataclasses
@@ -45,7 +45,6 @@ class Start:
     settings: dict
     # Id with which empty storage is formatted. None in ZooKeeper mode.
     cluster_id: str | None = None
-    main: str = "kafka.Kafka"
 
 
 def _require(variables, *names):
@@ -65,26 +64,8 @@ def _settings(variables, prefix):
     return {name.lower().replace("_", "."): value for name, value in own.items()}
 
 
-def properties_text(settings):
+def _properties_text(settings):
     return "".join(f"{key}={value}\n" for key, value in settings.items())
-
-
-def _confluent(variables, _locate):
-    roles = variables.get("KAFKA_PROCESS_ROLES")
-    _require(variables, "CLUSTER_ID" if roles else "KAFKA_ZOOKEEPER_CONNECT")
-    _forbid(variables, "KAFKA_HOST", "KAFKA_PORT", "KAFKA_ADVERTISED_HOST", "KAFKA_ADVERTISED_PORT")
-
-    # The image defines KAFKA_ZOOKEEPER_CONNECT as empty.
-    settings = {"zookeeper.connect": ""}
-    settings |= {key.replace("...", "-").replace("..", "_"): value for key, value in _settings(variables, "KAFKA_").items()}
-    settings["log.dirs"] = settings.get("log.dirs") or "/var/lib/kafka/data"
-    if roles == "controller":
-        _forbid(variables, "KAFKA_ADVERTISED_LISTENERS")
-        settings.pop("advertised.listeners", None)
-    else:
-        _require(variables, "KAFKA_ADVERTISED_LISTENERS")
-        settings["listeners"] = settings.get("listeners") or re.sub("://[^:]*:", "://0.0.0.0:", settings["advertised.listeners"])
-    return Start(settings, variables["CLUSTER_ID"] if roles else None)
 
 
 def _bitnami(variables, _locate):
@@ -124,7 +105,7 @@ def _debezium(variables, locate):
     # The script edits a file in a volume and removes no line, so a setting outlives its variable.
     file = locate("/kafka/config") / f"{role}.properties"
     earlier = dict(line.split("=", 1) for line in file.read_text().splitlines()) if file.exists() else _EXAMPLES[role]
-    file.write_text(properties_text(earlier | settings))
+    file.write_text(_properties_text(earlier | settings))
     return Start(earlier | settings, cluster_id)
 
 
@@ -133,24 +114,11 @@ class Image:
     """Properties of an image. `start` takes the variables, and a function that finds a path of the container on this machine."""
 
     start: Callable
-    # Directories that belong to the user of the image.
-    directories: tuple
-    # Name under which the ZooKeeper shell can be run.
-    zookeeper_shell: str | None = None
-    # True if the directories get anonymous volumes.
-    declares_volumes: bool = True
-
-
-def _zookeeper(directory):
-    settings = {"dataDir": directory, "clientPort": "2181", "admin.enableServer": "false"}
-    return Image(lambda *_: Start(settings, main="org.apache.zookeeper.server.quorum.QuorumPeerMain"), (directory,))
+    # Directories that get anonymous volumes.
+    declared_volumes: tuple = ()
 
 
 IMAGES = {
-    "confluentinc/cp-kafka:7.9.2": Image(_confluent, ("/var/lib/kafka/data",), "zookeeper-shell"),
-    "confluentinc/cp-zookeeper:7.9.2": _zookeeper("/var/lib/zookeeper/data"),
-    "bitnami/kafka:3.9.0": Image(_bitnami, ("/bitnami/kafka",), "zookeeper-shell.sh", declares_volumes=False),
-    "bitnami/zookeeper:3.9": _zookeeper("/bitnami/zookeeper"),
-    "quay.io/debezium/kafka:3.1": Image(_debezium, ("/kafka/data", "/kafka/config"), "/kafka/bin/zookeeper-shell.sh"),
-    "quay.io/debezium/zookeeper:3.1": _zookeeper("/zookeeper/data"),
+    "bitnami/kafka:3.9.0": Image(_bitnami),
+    "quay.io/debezium/kafka:3.1": Image(_debezium, ("/kafka/data", "/kafka/config")),
 }

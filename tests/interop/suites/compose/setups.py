@@ -3,6 +3,8 @@
 import dataclasses
 import json
 
+from compose.local_image import KAFKA_IMAGE, ZOOKEEPER_IMAGE
+
 CLUSTER_ID = "Wy3Nh9XHT0OqHZ0MBN1Zqw"
 
 _ZOOKEEPER = """services:
@@ -58,10 +60,49 @@ class Setup:
         return text + "volumes:\n" + "".join(f"  data{id}:\n" for id in ids)
 
 
-CONFLUENT = Setup("confluentinc/cp-kafka:7.9.2", "confluentinc/cp-zookeeper:7.9.2", "/var/lib/kafka/data", derives_listeners=True)
+CONFLUENT = Setup(KAFKA_IMAGE, ZOOKEEPER_IMAGE, "/var/lib/kafka/data", derives_listeners=True)
 OLD_BITNAMI = Setup("bitnami/kafka:3.9.0", "bitnami/zookeeper:3.9", "/bitnami")
 BITNAMI = dataclasses.replace(OLD_BITNAMI, prefix="KAFKA_CFG_", node_prefix="KAFKA_CFG_")
 DEBEZIUM = Setup("quay.io/debezium/kafka:3.1", "quay.io/debezium/zookeeper:3.1", "/kafka/data", node_prefix="")
+
+# The only listener serves the host, and the broker itself.
+LOCALHOST = f"""{_ZOOKEEPER.format(image=ZOOKEEPER_IMAGE)}  kafka1:
+    image: {KAFKA_IMAGE}
+    depends_on: [zookeeper]
+    ports: ["9092:9092"]
+    environment:
+      KAFKA_BROKER_ID: 1
+      KAFKA_ZOOKEEPER_CONNECT: zookeeper:2181
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092
+"""
+
+PASSWORD = "between-brokers"
+# A broker on the host's network, with JMX, and with SASL between brokers.
+HOST_NETWORK = f"""services:
+  zookeeper:
+    image: {ZOOKEEPER_IMAGE}
+    network_mode: host
+    environment:
+      ZOOKEEPER_CLIENT_PORT: 2181
+  kafka1:
+    image: {KAFKA_IMAGE}
+    network_mode: host
+    depends_on: [zookeeper]
+    environment:
+      KAFKA_BROKER_ID: 1
+      KAFKA_ZOOKEEPER_CONNECT: localhost:2181
+      KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
+      KAFKA_JMX_PORT: 9101
+      KAFKA_ADVERTISED_LISTENERS: INSIDE://localhost:19092,OUTSIDE://localhost:9092
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INSIDE:SASL_PLAINTEXT,OUTSIDE:PLAINTEXT
+      KAFKA_INTER_BROKER_LISTENER_NAME: INSIDE
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+      KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: PLAIN
+      KAFKA_LISTENER_NAME_INSIDE_PLAIN_SASL_JAAS_CONFIG: >-
+        org.apache.kafka.common.security.plain.PlainLoginModule required
+        username="kafka" password="{PASSWORD}" user_kafka="{PASSWORD}";
+"""
 
 
 def export(brokers):

@@ -1,0 +1,71 @@
+"""Builds images that start as Confluent's do, from Kafka's jars, this machine's programs and the scripts in `../compose`."""
+
+import pathlib
+import re
+import shutil
+import tarfile
+
+from kafka_tools import CACHE
+from podman import Podman
+from versions import ZOOKEEPER
+from waiting import run
+
+# `kr` recognizes an image by its name in any registry.
+KAFKA_IMAGE = "localhost/confluentinc/cp-kafka:7.9.2"
+ZOOKEEPER_IMAGE = "localhost/confluentinc/cp-zookeeper:7.9.2"
+
+_INTEROP = pathlib.Path(__file__).parents[2]
+_PROGRAMS = ("bash", "cat", "date", "grep", "mkdir", "mv", "sed", "sh", "sleep", "timeout")
+_USER = 1000
+_DIRECTORIES_OF_USER = ("etc/kafka", "etc/kafka/secrets", "tmp", "var/lib/kafka/data", "var/lib/zookeeper/data")
+# Native libraries for Kafka Streams, which are half of the jars' size.
+_UNUSED_JARS = "rocksdbjni"
+
+
+def _program(name: str) -> pathlib.Path:
+    path = shutil.which(name)
+    assert path, f"{name} is missing"
+    return pathlib.Path(path).resolve()
+
+
+def _files() -> dict[str, pathlib.Path]:
+    """Returns the source of each file in the image."""
+    java = _program("java").parents[1]
+    runtime = [java / "bin/java", *java.glob("lib/**/*"), *java.glob("conf/**/*")]
+    programs = {f"bin/{name}": _program(name) for name in _PROGRAMS}
+
+    linked = run(["ldd", *programs.values(), java / "bin/java", java / "lib/server/libjvm.so", java / "lib/libzip.so"]).stdout.decode()
+    libraries = {path[1:]: pathlib.Path(path) for path in re.findall(r"(/\S+) \(0x", linked) if not path.startswith(str(java))}
+
+    files = programs | libraries | {"opt/log4j.properties": _INTEROP / "apache/log4j.properties"}
+    files |= {f"bin/{script.name}": script for script in (_INTEROP / "compose").iterdir()}
+    files |= {f"opt/java/{path.relative_to(java)}": path for path in runtime if path.is_file()}
+    jars = (CACHE / f"kafka-{ZOOKEEPER}").glob("*.jar")
+    return files | {f"opt/kafka/{jar.name}": jar for jar in jars if not jar.name.startswith(_UNUSED_JARS)}
+
+
+def load_images(podman: Podman) -> None:
+    """Gives Podman the images of Kafka and ZooKeeper."""
+    archive = podman.home / "root.tar"
+    with tarfile.open(archive, "w", dereference=True) as tar:
+        for name, source in _files().items():
+            tar.add(source, name)
+        for name in _DIRECTORIES_OF_USER:
+            directory = tarfile.TarInfo(name)
+            directory.type = tarfile.DIRTYPE
+            directory.mode = 0o755
+            directory.uid = _USER
+            tar.addfile(directory)
+
+    for image, changes in {
+        KAFKA_IMAGE: [
+            'CMD ["start-kafka"]',
+            "ENV KAFKA_ZOOKEEPER_CONNECT=",
+            "VOLUME /var/lib/kafka/data",
+            "VOLUME /etc/kafka/secrets",
+        ],
+        ZOOKEEPER_IMAGE: ['CMD ["start-zookeeper"]', "VOLUME /var/lib/zookeeper/data"],
+    }.items():
+        options = [f"--change={change}" for change in (*changes, f"USER {_USER}", "ENV PATH=/bin")]
+        podman("import", *options, archive, image, seconds=600)
+    archive.unlink()
