@@ -18,6 +18,7 @@ pub mod config;
 pub mod convert;
 pub mod deployment;
 pub mod folder;
+pub mod inputs;
 pub mod model;
 mod parallel;
 pub mod password;

@@ -288,3 +288,26 @@ fn dry_run_of_a_compose_file_answers_with_its_route_and_leads_to_prepare() {
     let next = format!("prepare migration --properties {file} --zookeeper 127.0.0.1:2181`");
     assert!(ran.stderr.contains(&next), "{}", ran.page());
 }
+
+#[test]
+fn localhost_between_brokers_blocks_one_broker_but_is_unconfirmed_for_several() {
+    let folder = tempfile::tempdir().expect("a temporary directory can be created");
+    let file = folder.path().join("compose.yml");
+    let broker = |id: u16| {
+        format!(
+            "  kafka-{id}:\n    image: confluentinc/cp-kafka:7.9.2\n    ports: ['909{id}:909{id}']\n    \
+            volumes: ['./data-{id}:/var/lib/kafka/data']\n    environment:\n      KAFKA_BROKER_ID: {id}\n      \
+            KAFKA_ZOOKEEPER_CONNECT: zk:2181\n      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:909{id}\n"
+        )
+    };
+
+    for (brokers, code) in [(broker(1), 3), (broker(1) + &broker(2), 1)] {
+        let zookeeper = "  zk: {image: 'zookeeper:3.8', ports: ['2181:2181']}\n";
+        fs::write(&file, format!("services:\n{zookeeper}{brokers}")).expect("it is writable");
+
+        let ran = kr(&["migrate", "dry-run", &file.display().to_string()]);
+
+        assert_eq!(ran.code, code, "{}", ran.page());
+        assert!(ran.stdout.contains("KAFKA_INTER_BROKER_LISTENER_NAME"), "{}", ran.page());
+    }
+}

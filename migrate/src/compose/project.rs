@@ -39,7 +39,7 @@ pub struct ComposeNode {
     pub directory: String,
     /// Image of the service.
     pub image: &'static Image,
-    pub(super) is_controller: bool,
+    pub(crate) is_controller: bool,
     /// True if the operator's file has no service for the node.
     pub(super) is_new: bool,
     /// Node in the operator's file. For a new controller, the broker from which it is derived.

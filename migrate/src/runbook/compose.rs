@@ -42,12 +42,17 @@ impl Cluster<'_> {
                 zookeepers.join(" ")
             )
         };
-        let nodes: Vec<String> = project.nodes.iter().map(|node| operand(&node.service)).collect();
+
+        // In one command, Compose stops the controllers first, and the shutdown of the brokers waits for them in vain.
+        let [controllers, brokers] = [true, false].map(|is_controller| {
+            let nodes = project.nodes.iter().filter(|node| node.is_controller == is_controller);
+            let services: Vec<String> = nodes.map(|node| operand(&node.service)).collect();
+            format!("`docker compose -f {file} up -d --no-deps -t {STOP_SECONDS} {}`", services.join(" "))
+        });
         Some(remark(format!(
             "{removal}keep a copy of your file, and replace it: `cp {final_file} {file}`; make the edits at its top, if it \
-            lists any; then apply it, which may restart all nodes at once: \
-            `docker compose -f {file} up -d --no-deps -t {STOP_SECONDS} {}`{renaming}",
-            nodes.join(" ")
+            lists any; then apply it to the controllers: {controllers}; and then to the brokers, which may all restart at \
+            once: {brokers}{renaming}"
         )))
     }
 }

@@ -21,6 +21,7 @@ use self::brokers::query_brokers;
 use self::controllers::{ControllerResponses, query_controllers};
 use self::log::CachedLog;
 use crate::folder::is_before_migration;
+use crate::inputs::{Inputs, ZooKeeperData};
 use crate::model::Model;
 use crate::phase::{Facts, Node, ZooKeeper};
 use crate::source::dump::Dump;
@@ -84,16 +85,25 @@ pub enum StateError {
 pub struct MigrationState {
     /// Facts that determine the phase.
     pub facts: Facts,
-    /// Content of ZooKeeper, and its parsed model.
-    pub zookeeper: Option<(Dump, Model)>,
+    zookeeper: Option<ZooKeeperData>,
     /// Whole metadata log, which only [`Depth::Everything`] reads.
-    pub log: Option<MetadataLog>,
+    log: Option<MetadataLog>,
 }
 
 impl MigrationState {
     /// Returns the model of ZooKeeper, if it was read.
     pub fn model(&self) -> Option<&Model> {
         self.zookeeper.as_ref().map(|(_, model)| model)
+    }
+
+    /// Adds the state to the other inputs, and runs the checks. Returns the facts with their verdict.
+    pub fn with_verdict(self, inputs: &mut Inputs) -> Facts {
+        let brokers = self.facts.nodes.iter().filter(|node| !node.is_controller);
+        inputs.nodes = brokers.filter_map(|node| node.seen.clone().ok()).collect();
+        inputs.zookeeper = self.zookeeper;
+        inputs.log = self.log;
+        inputs.adopt_version_in_use();
+        Facts { verdict: Some(inputs.verdict()), ..self.facts }
     }
 
     fn add_zookeeper(&mut self, read: Result<Dump, String>, is_copy: bool) {

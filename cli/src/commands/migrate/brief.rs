@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Finding, Input, STOPPED_BY_RESTART, Verdict};
 use kr_migrate::deployment::Deployment;
+use kr_migrate::inputs::{Inputs, Obstacle, Readiness};
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{self, Runbook};
 use kr_migrate::timeline::{Phase as MigrationPhase, Step};
@@ -14,9 +15,8 @@ use kr_migrate::timeline::{Phase as MigrationPhase, Step};
 use super::evidence::one_log_at_a_time;
 use super::finding::SkippedChecks;
 use super::folder::without_folder;
-use super::inputs::{InputArgs, Inputs};
+use super::inputs::InputArgs;
 use super::plan::Planner;
-use super::readiness::{Obstacle, Readiness};
 use super::runbook::RunbookArgs;
 use crate::commands::prelude::*;
 

@@ -7,8 +7,7 @@ use kr_migrate::timeline::Step;
 
 use super::finding::{Finding, MigrationCheckRow, Until, note_skipped};
 use super::folder;
-use super::inputs::InputArgs;
-use super::readiness::note_assumptions;
+use super::inputs::{InputArgs, note_assumptions, suggest_repair_of_sample, use_live_properties};
 use super::report::{self, CheckResult, Form};
 use super::route::note_route;
 use super::source::HEADING;
@@ -108,7 +107,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let mut inputs = args.inputs.read(context).await?;
-    inputs.use_live_properties(context);
+    use_live_properties(&mut inputs, context);
     // Check O01 would report the planned state of the earlier phases, so `--only` or `--phase` must ask for it.
     inputs.is_finalizing =
         !args.only.is_empty() || args.phase.is_some_and(|phase| Step::Finalize <= phase.into());
@@ -132,7 +131,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();
     if fails {
-        inputs.suggest_repair_of_sample(context);
+        suggest_repair_of_sample(&inputs, context);
     }
     Ok(if fails { Exit::CONDITION } else { exit })
 }

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use kr_migrate::checks;
 use kr_migrate::convert::{Conversion, Outcome, convert};
+use kr_migrate::inputs::Inputs;
 use kr_migrate::model::NodeProblem;
 use kr_migrate::runbook::{Route, zookeeper_on_host};
 use kr_migrate::timeline::Step;
@@ -13,8 +14,9 @@ use kr_text::shell;
 
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::folder;
-use super::inputs::{InputArgs, Inputs};
-use super::readiness::note_assumptions;
+use super::inputs::{
+    InputArgs, note_assumptions, require_zookeeper, suggest_repair_of_sample, use_live_properties,
+};
 use super::route::write_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
@@ -247,8 +249,8 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
         return check_files(&args.inputs, &inputs, context);
     }
 
-    inputs.use_live_properties(context);
-    let (source, model) = inputs.require_zookeeper()?;
+    use_live_properties(&mut inputs, context);
+    let (source, model) = require_zookeeper(&inputs)?;
     let conversion = convert(model, &inputs.settings);
     let run = DryRun::of(&conversion, &inputs, source.zxid);
     let end = run.end;
@@ -260,7 +262,7 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
         context.note(&format!("records written to {}", path.display()));
     }
     if end != End::Complete {
-        inputs.suggest_repair_of_sample(context);
+        suggest_repair_of_sample(&inputs, context);
     }
     if !inputs.is_sample && inputs.folder.is_none() && inputs.log.is_none() {
         let when = if end == End::Complete { "next" } else { "after these changes" };
@@ -301,7 +303,7 @@ fn check_files(args: &InputArgs, inputs: &Inputs, context: &mut Context) -> Resu
     note_assumptions(inputs, context);
 
     let words: Vec<String> = match &inputs.folder {
-        Some(open) => vec![shell::word(&open.folder.path.display().to_string())],
+        Some(folder) => vec![shell::word(&folder.path.display().to_string())],
         None => args
             .properties
             .node_files

@@ -1,28 +1,20 @@
-//! The inputs of every command that judges a cluster. With the same options, all of them get the same verdict.
+//! Options that name the inputs of every command that judges a cluster, and the reading of those inputs.
 
 use std::path::PathBuf;
 
-use jiff::Timestamp;
-use kr_kafka::finding::Symptom;
-use kr_kafka::properties::Properties;
-use kr_migrate::checks::{self, Check, Facts, Verdict, Waiver};
+use kr_migrate::checks::ReleaseEvidence;
+use kr_migrate::config::Stage;
 use kr_migrate::config::effective::encoder_secrets;
-use kr_migrate::config::{ConfigOptions, Files, JaasFiles, Stage, files};
-use kr_migrate::convert::Settings;
-use kr_migrate::deployment::Deployment;
-use kr_migrate::folder::{
-    brokers_without_files, changed_by_cluster, fingerprints, has_begun, is_before_migration, of_stages,
-};
+use kr_migrate::folder::{is_before_migration, of_stages};
+use kr_migrate::inputs::{Inputs, ZooKeeperData};
 use kr_migrate::model::Model;
-use kr_migrate::runbook::Route;
-use kr_migrate::secrets::Mask;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::KafkaNode;
 use kr_migrate::source::metadata_log::MetadataLog;
 use kr_text::causes::with_causes;
 
-use super::evidence::{Evidence, EvidenceArgs};
-use super::folder::{FolderArg, FolderOptions, OpenFolder, OptionValues, Reach};
+use super::evidence::EvidenceArgs;
+use super::folder::{FolderArg, FolderOptions, OpenFolder, Reach};
 use super::metadata::MetadataArgs;
 use super::properties::{PropertiesArgs, read_nodes};
 use super::runbook::RunbookArgs;
@@ -60,38 +52,6 @@ pub struct InputArgs {
     /// TOML file with accepted findings; see `kr migrate check --help`
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     pub(super) waivers: Option<PathBuf>,
-}
-
-/// Content of ZooKeeper, and its parsed model.
-pub(super) type ZooKeeperData = (Dump, Model);
-
-/// Everything that was read for the checks.
-pub(super) struct Inputs {
-    /// Planned setup of the controllers.
-    pub(super) settings: Settings,
-    /// Files of the nodes. With a folder, those of the brokers before the migration and those of the controllers.
-    pub(super) properties: Vec<Properties>,
-    /// JAAS files of the brokers.
-    pub(super) jaas: JaasFiles,
-    /// Data of ZooKeeper.
-    pub(super) zookeeper: Option<ZooKeeperData>,
-    /// Metadata log of the controllers.
-    pub(super) log: Option<MetadataLog>,
-    /// Nodes that responded.
-    pub(super) nodes: Vec<KafkaNode>,
-    /// Folder of the migration.
-    pub(super) folder: Option<OpenFolder>,
-    /// True for the sample cluster, embedded or in a folder.
-    pub(super) is_sample: bool,
-    /// True if the question is whether the migration can be finalized now.
-    pub(super) is_finalizing: bool,
-    /// Value of `--metadata-version`.
-    version: String,
-    installed: Vec<Properties>,
-    has_asked_brokers: bool,
-    has_live_properties: bool,
-    evidence: Evidence,
-    waivers: Vec<Waiver>,
 }
 
 impl InputArgs {
@@ -162,7 +122,9 @@ impl InputArgs {
         if inputs.zookeeper.is_none() && !has_others {
             return Err(source::not_specified());
         }
-        inputs.require_own_cluster()?;
+        if let Some(open) = &self.open_folder {
+            open.folder.require_cluster(inputs.model())?;
+        }
         inputs.log = self.read_log(inputs.model(), context).await?;
         inputs.adopt_version_in_use();
         Ok(inputs)
@@ -227,11 +189,11 @@ impl InputArgs {
             settings,
             properties,
             jaas: self.properties.jaas_files(self.source.zookeeper.zk_jaas.as_deref())?,
-            folder: self.open_folder.clone(),
+            folder: self.open_folder.as_ref().map(OpenFolder::inputs),
             is_sample: self.uses_embedded_sample
                 || self.open_folder.as_ref().is_some_and(|open| open.folder.stored.is_sample),
             version: self.target.name().to_owned(),
-            evidence: Evidence::gather(&self.evidence, context).await?,
+            evidence: self.evidence.read(context).await?,
             waivers: waivers.unwrap_or_default(),
             installed: read_nodes(&self.installed, context)?,
             has_asked_brokers: false,
@@ -244,157 +206,40 @@ impl InputArgs {
     }
 }
 
-impl Inputs {
-    /// Uses the settings that the brokers report in place of their files, if no files were given.
-    pub(super) fn use_live_properties(&mut self, context: &mut Context) {
-        if !self.properties.is_empty() {
-            return;
+/// Uses the settings that the brokers report if no files were given, and notes that.
+pub(super) fn use_live_properties(inputs: &mut Inputs, context: &mut Context) {
+    inputs.use_live_properties();
+    if inputs.has_live_properties {
+        context.note("note: without --properties, the checks use the settings that the brokers report");
+    }
+}
+
+/// Returns the content of ZooKeeper, or a usage error if it was not specified.
+pub(super) fn require_zookeeper(inputs: &Inputs) -> Result<(&Dump, &Model), CliError> {
+    inputs.zookeeper.as_ref().map(|(dump, model)| (dump, model)).ok_or_else(source::not_specified)
+}
+
+/// Prints the next step in the repair of the sample. Prints nothing for a real cluster.
+pub(super) fn suggest_repair_of_sample(inputs: &Inputs, context: &mut Context) {
+    if inputs.is_sample {
+        context.note(&sample::repair_hint(inputs.folder.as_ref().map(|folder| folder.path.as_path())));
+    }
+}
+
+/// Notes the facts that a result takes for granted.
+pub(super) fn note_assumptions(inputs: &Inputs, context: &mut Context) {
+    match inputs.facts().release_evidence() {
+        ReleaseEvidence::Known => {}
+        ReleaseEvidence::Image(image) => {
+            context
+                .note(&format!("note: the release is taken from the image {image}; --release overrides it"));
         }
-        self.properties = self.live_properties();
-        self.has_live_properties = !self.properties.is_empty();
-        if self.has_live_properties {
-            context.note("note: without --properties, the checks use the settings that the brokers report");
-        }
+        ReleaseEvidence::None => context
+            .warn("warning: this assumes Kafka 3.9, as the release is unknown; specify it with --release"),
     }
-
-    /// Returns the settings with which the brokers were started, as far as they report them.
-    fn live_properties(&self) -> Vec<Properties> {
-        self.nodes.iter().filter_map(|node| Some(node.running.as_ref()?.file.clone())).collect()
-    }
-
-    /// Returns the way in which the nodes run. The scripts of a folder without overrides do not use Compose.
-    pub(super) fn deployment(&self) -> Deployment {
-        if self.folder.as_ref().is_some_and(|open| open.folder.has_overrides()) {
-            Deployment::Compose
-        } else {
-            Deployment::from_nodes(&self.properties)
-        }
-    }
-
-    /// Returns the way of the cluster to Kafka 4.
-    pub(super) fn route(&self) -> Route {
-        let facts = self.facts();
-        let reported = self.live_properties();
-        let known = [facts.sources, facts.properties, &reported].into_iter().find(|files| !files.is_empty());
-        Route::of(&Facts { properties: known.unwrap_or_default(), ..facts })
-    }
-
-    /// Replaces the default of `--metadata-version` by the version of the migration that has begun.
-    pub(super) fn adopt_version_in_use(&mut self) {
-        if self.settings.metadata_version == Settings::default().metadata_version
-            && let Some(level) = checks::version_in_use(&self.facts())
-        {
-            self.settings.metadata_version = level;
-        }
-    }
-
-    /// Returns the content of ZooKeeper, or a usage error if it was not specified.
-    pub(super) fn require_zookeeper(&self) -> Result<(&Dump, &Model), CliError> {
-        self.zookeeper.as_ref().map(|(dump, model)| (dump, model)).ok_or_else(source::not_specified)
-    }
-
-    /// Returns the model of ZooKeeper, if it was read.
-    pub(super) fn model(&self) -> Option<&Model> {
-        self.zookeeper.as_ref().map(|(_, model)| model)
-    }
-
-    /// Returns the inputs in the form that the checks require.
-    pub(super) fn facts(&self) -> Facts<'_> {
-        Facts {
-            zookeeper: self.zookeeper.as_ref().map(|(dump, model)| (&dump.tree, model)),
-            metadata_log: self.log.as_ref(),
-            properties: &self.properties,
-            nodes: &self.nodes,
-            jaas: &self.jaas,
-            sources: self.folder.as_ref().map_or(&[], |open| &open.sources),
-            installed: &self.installed,
-            has_asked_brokers: self.has_asked_brokers,
-            has_live_properties: self.has_live_properties,
-            waivers: &self.waivers,
-            is_finalizing: self.is_finalizing,
-            ..self.evidence.facts(&self.settings, Timestamp::now().as_millisecond())
-        }
-    }
-
-    /// Runs all checks.
-    pub(super) fn verdict(&self) -> Verdict {
-        self.verdict_of(&checks::all().collect::<Vec<_>>(), None)
-    }
-
-    /// Runs these checks. Without a folder, they also judge the files that `kr migrate config` would write: the given
-    /// ones, or those with proposed controllers.
-    pub(super) fn verdict_of(&self, checks: &[&'static Check], derived: Option<&Files>) -> Verdict {
-        if let Some(open) = &self.folder {
-            let now = self.derive(&open.sources, &open.folder.stored.options);
-            let unfinished = &now.as_ref().map(|now| now.unfinished(&open.files)).unwrap_or_default();
-            let facts = Facts { outdated: &self.outdated(open, now.as_ref()), unfinished, ..self.facts() };
-            return Verdict::of_phases(&facts, &open.files, checks)
-                .with_origins(&open.origins(self.model()), &self.waivers);
-        }
-        match derived.cloned().or_else(|| self.derive(&self.properties, &OptionValues::default())) {
-            // The sample takes no further inputs, so its skipped checks are shown like those of a folder.
-            Some(files) => Verdict {
-                has_all_phases: self.is_sample,
-                ..Verdict::with_derived(
-                    &Facts { unfinished: &files.unfinished(&[]), ..self.facts() },
-                    &files.phase_files(),
-                    checks,
-                )
-            },
-            None => Verdict::before_upgrade(&self.facts(), checks)
-                .unwrap_or_else(|| Verdict::of_checks(&self.facts(), checks.iter().copied())),
-        }
-    }
-
-    /// Returns true if the folder has proposed controllers, although it knows no host for them.
-    pub(super) fn folder_has_invented_hosts(&self) -> bool {
-        let files =
-            self.folder.as_ref().and_then(|open| self.derive(&open.sources, &open.folder.stored.options));
-        files.is_some_and(|files| files.has_invented_hosts)
-    }
-
-    /// Prints the next step in the repair of the sample. Prints nothing for a real cluster.
-    pub(super) fn suggest_repair_of_sample(&self, context: &mut Context) {
-        if self.is_sample {
-            context.note(&sample::repair_hint(self.folder.as_ref().map(|open| open.folder.path.as_path())));
-        }
-    }
-
-    /// Returns an error if ZooKeeper belongs to another cluster than the folder.
-    pub(super) fn require_own_cluster(&self) -> Result<(), CliError> {
-        self.folder.as_ref().map_or(Ok(()), |open| open.folder.require_cluster(self.model()))
-    }
-
-    /// Generates the files of all phases. Returns `None` if that is impossible, or if the migration has begun.
-    fn derive(&self, sources: &[Properties], options: &OptionValues) -> Option<Files> {
-        if self.has_live_properties || self.log.is_some() || has_begun(sources, self.model()) {
-            return None;
-        }
-        let options = ConfigOptions {
-            controllers: options
-                .get("voters")
-                .iter()
-                .flat_map(|list| list.split(','))
-                .flat_map(str::parse)
-                .collect(),
-            directory: options.get("controller-dir").first().cloned(),
-            version: self.version.clone(),
-            model: self.model(),
-            password_secret: self.settings.password_secret.clone(),
-            jaas: self.jaas.clone(),
-        };
-        files(sources, &options, &Mask::default()).ok()
-    }
-
-    /// Returns the reasons why the folder is out of date, including those that the cluster shows.
-    fn outdated(&self, open: &OpenFolder, now: Option<&Files>) -> Vec<Symptom> {
-        let stored = &open.folder.stored;
-        let mut found = open.outdated.clone();
-        let Some(model) = self.model() else { return found };
-        found.extend(brokers_without_files(model, &open.files));
-        if is_before_migration(model) && fingerprints(&open.sources) == stored.sources {
-            found.extend(now.and_then(|now| changed_by_cluster(now, &stored.files)));
-        }
-        found
+    if inputs.folder_has_invented_hosts() {
+        context.warn(
+            "warning: the hosts of the controllers are invented; give --voters to `kr migrate prepare`",
+        );
     }
 }

@@ -21,7 +21,6 @@ mod plan;
 mod post;
 mod prepare;
 mod properties;
-mod readiness;
 mod recovery;
 mod rehearsal_error;
 mod rehearse;

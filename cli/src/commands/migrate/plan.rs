@@ -4,6 +4,7 @@ use kr_kafka::properties::Properties;
 use kr_migrate::checks::{self, Verdict};
 use kr_migrate::compose::ComposeProject;
 use kr_migrate::config::Files;
+use kr_migrate::inputs::Inputs;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{Access, Cluster, Runbook, plan};
 use kr_migrate::secrets::Mask;
@@ -14,7 +15,7 @@ use super::access::AccessArgs;
 use super::config::create_files;
 use super::evidence::one_log_at_a_time;
 use super::folder::{Folder, without_folder};
-use super::inputs::{InputArgs, Inputs};
+use super::inputs::InputArgs;
 use super::nodes::request_nodes_or_warn;
 use super::route::note_route;
 use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
@@ -98,7 +99,7 @@ impl<'a> Planner<'a> {
         let mut files = create_files(&inputs.properties, &options, &Mask::default())?;
         args.adopt_written(&mut files)?;
         let planner = Self::new(input_args, args, files, context);
-        Ok(match &inputs.folder {
+        Ok(match &input_args.open_folder {
             Some(open) => planner.with_folder(&open.folder, &open.sources, inputs.model()),
             None => planner,
         })

@@ -11,7 +11,7 @@ use kr_migrate::model::Model;
 use kr_migrate::runbook::{CleanupStep, Route, left, without_image_settings};
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 
-use super::evidence::{Evidence, EvidenceArgs};
+use super::evidence::EvidenceArgs;
 use super::folder::{FolderArg, Reach};
 use super::inputs::InputArgs;
 use super::metadata::MetadataArgs;
@@ -106,7 +106,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let settings = Settings::default();
     let mut properties = args.properties.read(context)?;
-    let evidence = Evidence::gather(&args.evidence, context).await?;
+    let evidence = args.evidence.read(context).await?;
     let nodes = request_nodes(context).await?;
     properties.extend(args.final_files.iter().map(|file| current_settings(file, &nodes)));
 

@@ -9,6 +9,7 @@ use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, override_p
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::deployment::Deployment;
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
+use kr_migrate::inputs::{Inputs, Obstacle, Readiness, ZooKeeperData};
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{Route, Runbook, Variables, controller_services, rollback, text};
 use kr_migrate::secrets::Mask;
@@ -19,11 +20,10 @@ use super::brief::Brief;
 use super::config::{ControllerLayoutArgs, contents, create_files};
 use super::finding::Finding;
 use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, Reach, select_brokers};
-use super::inputs::{InputArgs, Inputs, ZooKeeperData};
+use super::inputs::{InputArgs, note_assumptions, suggest_repair_of_sample};
 use super::machines::MachineArgs;
 use super::plan::Planner;
 use super::properties::open_node;
-use super::readiness::{Obstacle, Readiness, note_assumptions};
 use super::route::write_route_unless_ready;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
@@ -278,7 +278,7 @@ fn show(prepared: PreparedFolder, inputs: &Inputs, context: &mut Context) -> Res
     let is_ready = prepared.verdict == Readiness::Ready;
     let exit = context.show(&Report::of(vec![prepared]))?;
     if !is_ready {
-        inputs.suggest_repair_of_sample(context);
+        suggest_repair_of_sample(inputs, context);
     }
     Ok(if is_ready { exit } else { Exit::CONDITION })
 }

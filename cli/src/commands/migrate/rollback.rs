@@ -180,7 +180,8 @@ async fn runbook_from_folder(
     let inputs = input_args.read(context).await?;
     let from = starting_stage(args, inputs.model(), inputs.log.as_ref())?;
 
-    let files = inputs.folder.as_ref().map(|open| open.folder.absolute(context).display().to_string());
+    let files =
+        input_args.open_folder.as_ref().map(|open| open.folder.absolute(context).display().to_string());
     let runbook_args = RunbookArgs { layout, machines, files: files.unwrap_or_default() };
     let planner = Planner::derive(&input_args, &runbook_args, &inputs, context).await?;
     let restart_seconds = inputs.facts().logs.and_then(Logs::restart_seconds);

@@ -1,8 +1,8 @@
 //! Output of the upgrades before and after a migration.
 
+use kr_migrate::inputs::Readiness;
 use kr_migrate::runbook::{Route, RoutePosition};
 
-use super::readiness::Readiness;
 use crate::commands::prelude::*;
 
 /// Writes the steps of the upgrade that is due. Writes nothing if there is none.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use kr_health::FaultTolerance;
+use kr_migrate::inputs::Inputs;
 use kr_migrate::phase::{Facts, assess, is_silence_undecided};
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::zookeeper::PhaseNodes;
@@ -11,7 +12,8 @@ use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use tokio::time::Instant;
 
-use super::inputs::{InputArgs, Inputs};
+use super::folder::OpenFolder;
+use super::inputs::InputArgs;
 use super::metadata::{MetadataArgs, log_error};
 use super::nodes::print_warnings;
 use super::source::{CachedSource, SourceArgs};
@@ -25,6 +27,7 @@ const SILENCE_PAUSE: Duration = Duration::from_secs(1);
 pub(super) struct StatePoller<'a> {
     source: &'a SourceArgs,
     metadata: &'a MetadataArgs,
+    folder: Option<&'a OpenFolder>,
     tree: CachedSource,
     reader: StateReader,
     /// Reason why ZooKeeper did not respond to the last request.
@@ -35,12 +38,12 @@ impl<'a> StatePoller<'a> {
     /// Creates a poller of these sources. It does not connect yet.
     pub(super) fn new(source: &'a SourceArgs, metadata: &'a MetadataArgs) -> Self {
         let reader = StateReader::new(|quorum| FaultTolerance::of(quorum, None).lost);
-        Self { source, metadata, tree: CachedSource::default(), reader, outage: None }
+        Self { source, metadata, folder: None, tree: CachedSource::default(), reader, outage: None }
     }
 
-    /// Creates a poller of the sources that these options name.
+    /// Creates a poller whose checks accept only the cluster of the folder, if there is one.
     pub(super) fn from_inputs(args: &'a InputArgs) -> Self {
-        Self::new(&args.source, &args.metadata)
+        Self { folder: args.open_folder.as_ref(), ..Self::new(&args.source, &args.metadata) }
     }
 
     /// Closes the session with ZooKeeper.
@@ -74,12 +77,10 @@ impl<'a> StatePoller<'a> {
             state = self.read(context, Depth::Everything).await?;
         }
 
-        let brokers = state.facts.nodes.iter().filter(|node| !node.is_controller);
-        inputs.nodes = brokers.filter_map(|node| node.seen.clone().ok()).collect();
-        (inputs.zookeeper, inputs.log) = (state.zookeeper, state.log);
-        inputs.require_own_cluster()?;
-        inputs.adopt_version_in_use();
-        Ok(Facts { verdict: Some(inputs.verdict()), ..state.facts })
+        if let Some(open) = self.folder {
+            open.folder.require_cluster(state.model())?;
+        }
+        Ok(state.with_verdict(inputs))
     }
 
     /// Polls until each silent broker has answered, has lost its registration, or has kept it for too long. `--timeout`

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::time::Duration;
 
-use kr_migrate::checks::ABOUT_RELEASE;
+use kr_migrate::inputs::{Inputs, is_upgrade_due};
 use kr_migrate::phase::{
     self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, awaited_step, is_phase_reached,
     obstacle_to_phase,
 };
-use kr_migrate::runbook::{Route, RoutePosition};
+use kr_migrate::runbook::Route;
 use kr_migrate::source::kafka::Mode;
 use kr_migrate::timeline::{Phase, Step};
 use kr_text::duration::parse_duration;
@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use super::finding::SkippedChecks;
 use super::folder::{PLAN, ROLLBACK};
-use super::inputs::{InputArgs, Inputs};
+use super::inputs::InputArgs;
 use super::route::write_route;
 use super::state::StatePoller;
 use crate::commands::prelude::*;
@@ -95,10 +95,6 @@ impl NodeRow {
             error: node.seen.as_ref().err().cloned(),
         }
     }
-}
-
-fn is_about_release(trouble: &Trouble) -> bool {
-    ABOUT_RELEASE.contains(&trouble.check)
 }
 
 fn write_trouble(trouble: &Trouble, page: &mut Page) {
@@ -205,24 +201,12 @@ impl Status {
 /// Returns the next step: an upgrade if one is due, else the step of the folder's script, else the one that the assessment
 /// advises.
 fn next_step(assessment: &Assessment, route: Option<&Route>, inputs: &Inputs) -> String {
-    if route.is_some_and(|route| is_upgrade_due(assessment, route)) {
+    if route.is_some_and(|route| is_upgrade_due(route, assessment)) {
         return "follow the route below".to_owned();
     }
     match (&inputs.folder, assessment.next_goal) {
-        (Some(open), Some(goal)) => script_step(&open.folder.path, goal),
+        (Some(folder), Some(goal)) => script_step(&folder.path, goal),
         _ => assessment.next.clone(),
-    }
-}
-
-/// Returns true if no step of the migration is next, and the release is too old for it or nothing prevents Kafka 4.
-fn is_upgrade_due(assessment: &Assessment, route: &Route) -> bool {
-    if assessment.next_goal.is_some() {
-        return false;
-    }
-    match route.position {
-        RoutePosition::UpgradeToKafka3 => assessment.troubles.iter().any(is_about_release),
-        RoutePosition::UpgradeToKafka4 => assessment.troubles.is_empty(),
-        RoutePosition::Migration | RoutePosition::Done => false,
     }
 }
 

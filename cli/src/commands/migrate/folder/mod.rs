@@ -5,17 +5,15 @@
 mod options;
 mod write;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use kr_kafka::finding::Symptom;
 use kr_kafka::properties::Properties;
-use kr_maps::CollectMap;
 use kr_migrate::compose::override_path;
 use kr_migrate::config::Stage;
-use kr_migrate::config::effective::broker_id;
-use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources, has_begun};
+use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources};
+use kr_migrate::inputs::FolderInputs;
 use kr_migrate::model::Model;
 use kr_text::causes::with_causes;
 use serde::Deserialize;
@@ -88,16 +86,23 @@ pub(super) struct OpenFolder {
 }
 
 impl OpenFolder {
-    /// Returns the generated files that `kr migrate prepare` would write again, each with the input file of its node.
-    pub fn origins(&self, model: Option<&Model>) -> BTreeMap<String, Option<String>> {
-        let is_regenerated =
-            |file: &&Properties| !has_begun(&self.sources, model) && self.folder.is_unedited(&file.name);
-        let files = self.files.iter().map(|file| &file.properties).filter(is_regenerated);
-        let origin = |file: &Properties| {
-            let source = self.sources.iter().find(|source| broker_id(source, model) == file.node_id());
-            (file.name.clone(), source.map(|source| source.name.clone()))
-        };
-        files.map(origin).collect_map()
+    /// Returns the content that the checks need.
+    pub fn inputs(&self) -> FolderInputs {
+        let stored = &self.folder.stored;
+        let names = self.files.iter().map(|file| &file.properties.name);
+        let voters = stored.options.get("voters").iter().flat_map(|list| list.split(','));
+        FolderInputs {
+            path: self.folder.path.clone(),
+            files: self.files.clone(),
+            unedited: names.filter(|name| self.folder.is_unedited(name)).cloned().collect(),
+            file_fingerprints: stored.files.clone(),
+            sources: self.sources.clone(),
+            source_fingerprints: stored.sources.clone(),
+            outdated: self.outdated.clone(),
+            voters: voters.flat_map(str::parse).collect(),
+            controller_dir: stored.options.get("controller-dir").first().cloned(),
+            has_overrides: self.folder.has_overrides(),
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use kr_rehearsal::embedded::remove_addresses;
 
 use super::RehearseArgs;
 use crate::commands::migrate::finding::note_skipped;
+use crate::commands::migrate::inputs::require_zookeeper;
 use crate::config::secrets;
 use crate::context::Context;
 use crate::context::dev_clusters::ClusterFromMetadata;
@@ -18,7 +19,7 @@ pub(super) async fn run(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let inputs = args.inputs.read(context).await?;
-    let (_, model) = inputs.require_zookeeper()?;
+    let (_, model) = require_zookeeper(&inputs)?;
     let verdict = args.judge(&inputs, context);
     note_skipped(&verdict, context);
 

@@ -9,11 +9,12 @@ use std::path::PathBuf;
 
 use kr_migrate::checks::{Facts, Verdict};
 use kr_migrate::config::{ConfigOptions, Voter, files};
+use kr_migrate::inputs::Inputs;
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 
 use super::folder;
-use super::inputs::{InputArgs, Inputs};
+use super::inputs::InputArgs;
 use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::ClusterFromMetadata;

@@ -8,6 +8,7 @@ use kr_rehearsal::migration::{Options, Rehearsal};
 use kr_rehearsal::{Distribution, FIRST_PORT, Isolation, Original};
 
 use super::{RehearseArgs, report};
+use crate::commands::migrate::inputs::require_zookeeper;
 use crate::commands::migrate::rehearsal_error::rehearsal_error;
 use crate::commands::prelude::*;
 use crate::process::signals::Signals;
@@ -21,7 +22,7 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
     }
 
     let inputs = args.inputs.read(context).await?;
-    let (dump, model) = inputs.require_zookeeper()?;
+    let (dump, model) = require_zookeeper(&inputs)?;
     let verdict = args.judge(&inputs, context);
     // The stand-ins would get a generated login, and succeed where the real nodes fail.
     if let Some(finding) = verdict.blockers(Step::Kraft).find(|finding| finding.check.id == MISSING_LOGIN) {

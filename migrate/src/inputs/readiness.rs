@@ -1,18 +1,20 @@
 //! The answer to whether a migration can begin. READY needs facts: what is only assumed makes the answer UNKNOWN.
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Input, ReleaseEvidence, Verdict};
-use kr_migrate::config::Files;
-use kr_migrate::runbook::RoutePosition;
-use kr_migrate::timeline::Step;
+use schemars::JsonSchema;
+use serde::Serialize;
 
-use super::inputs::Inputs;
-use crate::commands::prelude::*;
+use super::Inputs;
+use crate::checks::{ABOUT_RELEASE, Input, ReleaseEvidence, Verdict};
+use crate::config::Files;
+use crate::phase::Assessment;
+use crate::runbook::{Route, RoutePosition};
+use crate::timeline::Step;
 
 /// Answer to the question of whether the migration can begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Readiness {
+pub enum Readiness {
     /// ZooKeeper, the files of the brokers, their release and the hosts are known, and there is no blocker and no error.
     Ready,
     /// There is a blocker or an error, or the cluster must be upgraded first.
@@ -24,7 +26,7 @@ pub(super) enum Readiness {
 /// Main reason why a migration cannot begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Obstacle {
+pub enum Obstacle {
     /// The brokers need a newer release or protocol version.
     Upgrade,
     /// There is another blocker or error.
@@ -41,7 +43,7 @@ pub(super) enum Obstacle {
 
 impl Obstacle {
     /// Returns the obstacle of a cluster whose nodes get these files, or `None` if it is ready.
-    pub(super) fn of(inputs: &Inputs, verdict: &Verdict, files: Option<&Files>) -> Option<Self> {
+    pub fn of(inputs: &Inputs, verdict: &Verdict, files: Option<&Files>) -> Option<Self> {
         let has_problems = verdict.at_least(Severity::Error, Step::Finalize).next().is_some();
         if verdict.demands_upgrade() && inputs.route().position == RoutePosition::UpgradeToKafka3 {
             Some(Self::Upgrade)
@@ -60,7 +62,8 @@ impl Obstacle {
         }
     }
 
-    pub(super) fn readiness(obstacle: Option<Self>) -> Readiness {
+    /// Returns the answer for a cluster with this obstacle, or with none.
+    pub fn readiness(obstacle: Option<Self>) -> Readiness {
         match obstacle {
             None => Readiness::Ready,
             Some(Self::Upgrade | Self::Findings) => Readiness::NotReady,
@@ -69,7 +72,7 @@ impl Obstacle {
     }
 
     /// Returns the verdict for the operator, with the next thing to do.
-    pub(super) fn advice(self) -> &'static str {
+    pub fn advice(self) -> &'static str {
         match self {
             Self::Upgrade => {
                 "NOT READY: upgrade first, by the route above; the migration needs the release and the protocol of Kafka 3.9"
@@ -89,20 +92,16 @@ impl Obstacle {
     }
 }
 
-/// Notes the facts that a result takes for granted.
-pub(super) fn note_assumptions(inputs: &Inputs, context: &mut Context) {
-    match inputs.facts().release_evidence() {
-        ReleaseEvidence::Known => {}
-        ReleaseEvidence::Image(image) => {
-            context
-                .note(&format!("note: the release is taken from the image {image}; --release overrides it"));
-        }
-        ReleaseEvidence::None => context
-            .warn("warning: this assumes Kafka 3.9, as the release is unknown; specify it with --release"),
+/// Returns true if no step of the migration is next, and the release is too old for it or nothing prevents Kafka 4.
+pub fn is_upgrade_due(route: &Route, assessment: &Assessment) -> bool {
+    if assessment.next_goal.is_some() {
+        return false;
     }
-    if inputs.folder_has_invented_hosts() {
-        context.warn(
-            "warning: the hosts of the controllers are invented; give --voters to `kr migrate prepare`",
-        );
+    match route.position {
+        RoutePosition::UpgradeToKafka3 => {
+            assessment.troubles.iter().any(|trouble| ABOUT_RELEASE.contains(&trouble.check))
+        }
+        RoutePosition::UpgradeToKafka4 => assessment.troubles.is_empty(),
+        RoutePosition::Migration | RoutePosition::Done => false,
     }
 }
