@@ -128,8 +128,9 @@ class ComposeProjectsSuite(unittest.TestCase):
         script = (self.home / "migration/plan.sh").read_text()
         self.assertNotIn("--remove-orphans", script)
         self.assertEqual(re.findall("rm --stop --force ([^`]*)`", script), ["zookeeper"])
-        (started,) = re.findall(r"up -d --no-deps -t \d+ ([^`]*)`", script)
-        self.assertEqual(set(started.split()), self.services().keys() - {"shop"})
+        controllers, brokers = re.findall(r"up -d --no-deps -t \d+ ([^`]*)`", script)
+        self.assertTrue(all(name.startswith("controller") for name in controllers.split()), controllers)
+        self.assertEqual({*controllers.split(), *brokers.split()}, self.services().keys() - {"shop"})
 
     def make_manual_edits(self, text: str) -> set[str]:
         """Deletes the variables from .env that the final file lists, and returns them. No other edit may be needed."""
