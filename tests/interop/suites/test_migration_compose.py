@@ -32,8 +32,8 @@ MODES = {
 FORWARD = ("B-controllers", "C-brokers", "F-dual-write")
 # Longest failover: ZooKeeper's session timeout of 18 seconds, and the 10 seconds in which a client gives up a lost address.
 FAILOVER_SECONDS = 28
-# While a rollback hands over to a broker, no controller runs, and /migration is still to be deleted.
-HANDOVER_PROBLEMS = ("STUCK M06", "STUCK Q10")
+# While a rollback hands over to a broker, the controllers lose their majority and stop, and /migration is still to be deleted.
+HANDOVER_PROBLEMS = ("ALARM M06", "STUCK M06", "STUCK Q10")
 
 
 @unittest.skipUnless(CLIENT.exists(), "Docker Compose is installed only with micromamba")
