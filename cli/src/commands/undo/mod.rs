@@ -61,7 +61,7 @@ pub async fn run(args: UndoArgs, context: &mut Context) -> Result<Exit, CliError
 
     // Scripts pass the id in a variable, and an empty one must not select the last change.
     if matches!(&args.verb, Some(UndoCommand::Apply(apply)) if apply.id.is_none()) {
-        return Err(CliError::usage("`kr undo apply` needs the id of a change")
+        return Err(CliError::usage("the id of the change is missing")
             .hint("list the changes with `kr journal`, or undo the last one with `kr undo`"));
     }
 
