@@ -38,7 +38,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "F09",
         severity: Severity::Warning,
         title: "a Compose service needs a change for the migration",
-        fix: "change the Compose file, and apply it with `docker compose up -d`",
+        fix: "change the Compose file, and apply it with `docker compose up -d --no-deps SERVICE`",
         rule: Rule {
             step: Step::Prepare,
             needs: &[Input::Properties],
