@@ -89,7 +89,7 @@ fn override_has_only_the_variables_of_its_phase() {
 fn override_takes_an_edit_of_an_env_file() {
     let prepared = Prepared::new(&format!("{HEAD}{ENVIRONMENT}"), &[]);
     let path = prepared.directory.path().join("m/C-brokers/broker-1.env");
-    fs::write(&path, fs::read_to_string(&path).unwrap() + "ADDED='a$b'\n").unwrap();
+    fs::write(&path, kr_text::file::read(&path).unwrap() + "ADDED='a$b'\n").unwrap();
 
     assert_eq!(prepared.override_of(Stage::Migrate, "kafka")["environment"]["ADDED"], "a$$b");
 }
