@@ -563,6 +563,16 @@ impl Client {
             ErrorCode(answer.response.error_code)
                 .ok()
                 .map_err(|code| Error::broker("read the cluster's metadata", code, None))?;
+
+            // A broker in ZooKeeper mode answers before the controller has sent it anything, and calls every topic unknown.
+            let has_no_metadata = answer.response.brokers.is_empty()
+                && answer.response.topics.iter().all(|topic| topic.partitions.is_empty());
+            if has_no_metadata && !matches!(topics, Topics::Named([])) {
+                let reason = format!("{} has received no metadata from the controller", answer.address);
+                let code = ErrorCode::BROKER_NOT_AVAILABLE;
+                return Err(Error::broker("read the cluster's metadata", code, Some(&reason)));
+            }
+
             let mut view = self.view();
             view.told_by = Some(answer.address);
             Ok(view.update(answer.response, matches!(topics, Topics::All)))

@@ -252,3 +252,17 @@ async fn change_without_consent_is_not_sent() {
     client.create_topics(&topics(&["t"]), false).await.unwrap();
     assert_eq!(cluster.writes(), [Operation::TOPIC_CREATE]);
 }
+
+#[tokio::test]
+async fn broker_without_metadata_does_not_prove_that_topics_are_absent() {
+    let cluster = FakeCluster::start(1);
+    cluster.state().add_topic("orders", 1);
+    let client = connect(&cluster).await;
+    let mut empty_responses = 0..2;
+    cluster.script(move |seen, _| {
+        let is_empty = seen.header.api_key == ApiKey::Metadata as i16 && empty_responses.next().is_some();
+        is_empty.then(|| respond(seen, MetadataResponse::default().into()))
+    });
+
+    assert_eq!(client.list_topics().await.unwrap().len(), 1);
+}
