@@ -65,6 +65,21 @@ impl Assessment {
     }
 }
 
+/// Returns true if nothing needs the operator, and the cluster is in service.
+///
+/// The restart of the only broker or controller is no alarm. But one look cannot tell it from a failure, so it gets no
+/// all-clear either.
+pub fn is_all_clear(facts: &Facts, assessment: &Assessment) -> bool {
+    let has_answering_broker = facts.nodes.iter().any(|node| !node.is_controller && node.is_running());
+    let has_broker = has_answering_broker || !detect::in_service(facts).is_empty();
+    let is_harmless = |trouble: &Trouble| {
+        let is_about_brokers = is_away(trouble) || trouble.check == progress_checks::SILENT_BROKERS.id;
+        let stops_cluster = trouble.check == progress_checks::NO_QUORUM.id || is_about_brokers && !has_broker;
+        trouble.urgency == Urgency::Notice && !stops_cluster
+    };
+    assessment.troubles.iter().all(is_harmless)
+}
+
 /// Determines the state of the migration.
 pub fn assess(facts: &Facts) -> Assessment {
     let (phase, evidence) = detect::phase(facts);

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::detect::{controllers, has_two_controllers, in_zookeeper_mode};
-use super::outage::START_MS;
+use super::outage::{SESSION_MS, START_MS};
 use super::progress_checks::{
     BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_METADATA, NO_QUORUM, NOT_REGISTERED,
     ProgressCheck,
@@ -242,7 +242,10 @@ fn no_controller(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
         let what = "/controller does not exist: no leaders are elected until a broker takes over";
         let remedy =
             "a broker without the migration flag takes over automatically; check that one is running";
-        Trouble::new(Urgency::Alarm, "Q13", what, remedy)
+
+        // A broker registers a moment before it takes over.
+        let are_starting = zookeeper.brokers.values().all(|since_ms| facts.now_ms - since_ms < SESSION_MS);
+        Trouble::new(if are_starting { Urgency::Notice } else { Urgency::Alarm }, "Q13", what, remedy)
     })
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use kr_migrate::inputs::{Inputs, is_upgrade_due};
 use kr_migrate::phase::{
-    self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, awaited_step, is_phase_reached,
+    self, Assessment, DualWrite, Facts, Goal, Trouble, assess, awaited_step, is_all_clear, is_phase_reached,
     obstacle_to_phase,
 };
 use kr_migrate::runbook::Route;
@@ -39,8 +39,10 @@ Examples:
   kr migrate status --zk-data /var/lib/zookeeper -b broker1:9092 --controllers c1:9093,c2:9093
   kr migrate status --zk-data /var/lib/zookeeper --chroot /kafka --wait hybrid --timeout 10m
 
-Exit code 3 means that there is an alarm, that the migration is stuck, or that the phase of --wait was not reached in
-time (5 minutes, unless --timeout is given). The copy phase is very short, so --wait copy also accepts a later phase.
+Exit code 3 means that there is an alarm, that the migration is stuck, that no broker or no controller is in service, or
+that the phase of --wait was not reached in time (5 minutes, unless --timeout is given).
+
+The copy phase is very short, so --wait copy also accepts a later phase.
 With --controllers, --wait also requires an active controller and responsive followers. It continues through an outage
 of ZooKeeper and through the restart of a broker. If the wait fails, the checks run to find the cause.";
 
@@ -289,8 +291,7 @@ async fn show_once(
         return Err(outage);
     }
 
-    let is_troubled = assessment.troubles.iter().any(|trouble| trouble.urgency < Urgency::Notice);
-    Ok(if is_troubled { Exit::CONDITION } else { exit })
+    Ok(if is_all_clear(&facts, &assessment) { exit } else { Exit::CONDITION })
 }
 
 /// Polls until the requested phase is reached, and prints the status. Also prints it before giving up: with

@@ -27,6 +27,7 @@ fn restart_of_the_only_controller_keeps_the_phase_and_raises_no_alarm() {
         let assessment = assess(&restarting);
         assert_eq!((assessment.phase, assessment.next_goal), (Some(phase), None));
         assert_eq!(worst(&restarting), None, "{phase}");
+        assert!(!is_all_clear(&restarting, &assessment), "{phase}");
         assert_eq!(
             worst(&without_controller(phase, 100_000)).map(|(_, check)| check),
             Some("M06"),
@@ -57,7 +58,21 @@ fn restart_of_the_only_broker_is_not_stuck() {
         zookeeper.isr_changed_ms = Some(0);
 
         assert_eq!(causes(&facts), [(Urgency::Notice, "T04")], "{phase}");
+        assert!(!is_all_clear(&facts, &assess(&facts)), "{phase}");
     }
+}
+
+#[test]
+fn restart_of_one_broker_among_three_keeps_the_all_clear() {
+    let mut facts = judged(Phase::Controllers, vec![]);
+    facts.nodes.retain(|node| node.id != Some(3));
+    let zookeeper = facts.zookeeper.as_mut().unwrap();
+    zookeeper.brokers.remove(&3);
+    zookeeper.assigned = Some([1, 2, 3].into());
+    zookeeper.isr_changed_ms = Some(NOW);
+
+    assert_eq!(causes(&facts), [(Urgency::Notice, "T04")]);
+    assert!(is_all_clear(&facts, &assess(&facts)));
 }
 
 #[test]
@@ -109,4 +124,17 @@ fn way_out_of_an_outage_is_not_advised_while_the_controller_restarts() {
     let mut facts = without_controller(Phase::Hybrid, 10_000);
     facts.nodes[1].seen.as_mut().unwrap().lacks_metadata = true;
     assert_eq!((worst(&facts), assess(&facts).next_goal), (Some((Urgency::Alarm, "M14")), None));
+}
+
+#[test]
+fn only_broker_gets_time_to_become_the_controller() {
+    for (registered_ms, expected) in [(2_000, None), (40_000, Some((Urgency::Alarm, "Q13")))] {
+        let mut facts = judged(Phase::ZooKeeper, vec![]);
+        let zookeeper = facts.zookeeper.as_mut().unwrap();
+        zookeeper.controller = None;
+        zookeeper.brokers = [(1, NOW - registered_ms)].into();
+        zookeeper.assigned = Some([1].into());
+
+        assert_eq!(worst(&facts), expected);
+    }
 }
