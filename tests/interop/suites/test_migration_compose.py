@@ -34,6 +34,10 @@ FORWARD = ("B-controllers", "C-brokers", "F-dual-write")
 FAILOVER_SECONDS = 28
 # While a rollback hands over to a broker, the controllers lose their majority and stop, and /migration is still to be deleted.
 HANDOVER_PROBLEMS = ("ALARM M06", "STUCK M06", "STUCK Q10")
+DOCKER = f"""#!/bin/sh
+[ "$1" = compose ] && shift && exec {CLIENT} "$@"
+exec podman --remote --url "${{DOCKER_HOST:?}}" "$@"
+"""
 
 
 @unittest.skipUnless(CLIENT.exists(), "Docker Compose is installed only with micromamba")
@@ -48,7 +52,7 @@ class ProjectCase(unittest.TestCase):
         programs = self.home / "bin"
         programs.mkdir()
         (programs / "kr").symlink_to(KR)
-        (programs / "docker").write_text(f'#!/bin/sh\n[ "$1" = compose ] && shift && exec {CLIENT} "$@"\n')
+        (programs / "docker").write_text(DOCKER)
         (programs / "docker").chmod(0o755)
         self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(self.home)}
 

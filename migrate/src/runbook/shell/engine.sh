@@ -144,10 +144,13 @@ probe_ports() (                                                       # NODE
     printf '%s\n' "$lines" | grep -E '^[A-Z_]*(JMX_?PORT|_OPTS|_ARGS) ' | tr -d "\"'" |
       grep -Eo '(JMX_?PORT: |jmxremote(\.rmi)?\.port=|-javaagent:[^ =]*=)[0-9]+' | sed 's|.*[ =]|127.0.0.1/|')
 
+  name=kr-probe-$container-$$
   # shellcheck disable=SC2086 # This is a list of addresses.
-  if ! output=$(project run --rm --no-deps -T --service-ports --entrypoint bash "$container" -c \
+  if ! output=$(project run --rm --name "$name" --no-deps -T --service-ports --entrypoint bash "$container" -c \
     'for address; do if timeout 5 bash -c ": <>/dev/tcp/$address" 2>/dev/null; then echo "taken ${address#*/}"; fi; done' bash $addresses 2>&1)
   then
+    # Podman keeps a container that never started, and only the engine's own command removes it.
+    ${COMPOSE%[ -]compose*} rm -v "$name" </dev/null >/dev/null 2>&1 || :
     echo "the engine cannot start a container of the service $container: $(printf '%s\n' "$output" | tail -n 1)"
     # Not every engine names the port.
     printf '%s\n' "$lines" | tr -d '"' | sed -n 's/^ports .* published: //p' | while read -r port; do
