@@ -124,7 +124,7 @@ impl Image {
 }
 
 /// Returns the vendor, the name and the tag of an image.
-pub(crate) fn split_reference(reference: &str) -> Option<(&str, &str, &str)> {
+pub fn split_reference(reference: &str) -> Option<(&str, &str, &str)> {
     let (path, name_and_tag) = reference.split('@').next()?.rsplit_once('/')?;
     let (name, tag) = name_and_tag.split_once(':').unwrap_or((name_and_tag, "latest"));
     Some((path.rsplit('/').next()?, name, tag))

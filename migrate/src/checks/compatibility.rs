@@ -69,7 +69,9 @@ fn ignored_by_kafka_3(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn confluent_platform(facts: &Facts<'_>) -> Vec<Symptom> {
     const FIX: &str = "correct the file, or generate it again";
-    if !Software::of(facts).is_confluent {
+    let originals = if facts.sources.is_empty() { facts.properties } else { facts.sources };
+    let is_community = !originals.is_empty() && originals.iter().all(confluent::has_community_image);
+    if is_community || !Software::of(facts).is_confluent {
         return Vec::new();
     }
     let evidence = match facts.properties.iter().any(confluent::is_server) {

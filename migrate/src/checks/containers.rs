@@ -15,7 +15,7 @@ use crate::deployment::service::{
     MissingPort, Storage, is_container_name, log_directories, misplaced_volume, missing_zookeeper_port,
     published_listeners, service_at, storage, uses_host_network, zookeeper_services,
 };
-use crate::deployment::zookeeper_users::{ZooKeeperUsers, names_server};
+use crate::deployment::zookeeper_users::{KafkaTool, ZooKeeperUsers, names_server};
 use crate::deployment::{Deployment, has_image_of, unmanageable};
 use crate::folder::has_begun;
 use crate::source::kafka::protocol_line;
@@ -93,14 +93,15 @@ fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
 
 /// Warns unless the log directories are set and mounted. The defaults and the declared volumes of the image are unknown.
 fn doubtful_data(node: &Properties, service: &Service) -> Option<Symptom> {
-    let directories = log_directories(node);
+    let is_guess = node.is_left_to_image("log.dirs");
+    let directories = if is_guess { Vec::new() } else { log_directories(node) };
     let evidence = match directories
         .iter()
         .find(|directory| storage(&service.fields, &[], directory) != Storage::Lasting)
     {
         Some(directory) => format!("{directory} is in no volume of the file"),
         None if directories.is_empty() => {
-            "sets no log.dirs, so its data may be in Kafka's default, /tmp/kafka-logs".to_owned()
+            "sets no log.dirs, and kr does not know where its image keeps the data".to_owned()
         }
         None => return None,
     };
@@ -226,13 +227,13 @@ fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom>
         found.push(Symptom::of(&subject, evidence).with_fix(fix));
     }
 
-    if !users.kafka_tools.is_empty() {
+    let unaffected = users.kafka_tools.iter().filter(|tool| tool.missing_variable.is_none());
+    let tools: Vec<&str> = unaffected.map(|tool| tool.name).collect();
+    if !tools.is_empty() {
         let fix = "remove ZooKeeper from the settings of these services, and point them at the brokers: after the migration, Kafka no longer updates ZooKeeper";
-        found.push(
-            Symptom::of(&subject, format!("is also used by {}", some(users.kafka_tools.clone())))
-                .with_fix(fix),
-        );
+        found.push(Symptom::of(&subject, format!("is also used by {}", some(tools))).with_fix(fix));
     }
+    found.extend(users.kafka_tools.iter().filter_map(|tool| without_brokers(tool, broker)));
     if !users.others.is_empty() {
         let fix = "the final file keeps ZooKeeper for these services; if they use it only for Kafka, point them at the brokers";
         found.push(
@@ -241,6 +242,22 @@ fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom>
         );
     }
     found
+}
+
+/// Reports a tool that serves applications, and that would no longer find the brokers.
+fn without_brokers(tool: &KafkaTool<'_>, broker: &Properties) -> Option<Symptom> {
+    let variable = tool.missing_variable?;
+    let inner = broker.address().filter(|listener| is_container_name(listener.host));
+    let address = inner.map_or("PLAINTEXT://HOST:PORT".to_owned(), |listener| {
+        let protocol = broker.protocol(listener.name).unwrap_or("PLAINTEXT");
+        format!("{protocol}://{}:{}", listener.host, listener.port)
+    });
+
+    let evidence = format!(
+        "looks for the brokers in ZooKeeper, where KRaft brokers do not register, and needs {variable}={address} in place of {}",
+        tool.zookeeper_settings()
+    );
+    Some(Symptom::of(format!("service {}", tool.name), evidence).at(Severity::Error))
 }
 
 fn of_new_controller(file: &Properties, broker: &Properties) -> Option<Symptom> {

@@ -82,6 +82,13 @@ impl ComposeProject {
         }
         change_variables(&mut editor, &nodes);
         manual_edits.extend(self.remove_zookeeper(&mut editor));
+        for tool in self.zookeeper_users().kafka_tools {
+            manual_edits.push(format!(
+                "remove {} from service {}, or the service if it needs ZooKeeper",
+                tool.zookeeper_settings(),
+                tool.name
+            ));
+        }
 
         for node in &nodes {
             manual_edits.extend(
@@ -187,8 +194,12 @@ impl ComposeProject {
 
     /// Returns true if a service other than Kafka and its tools may need ZooKeeper.
     pub(crate) fn keeps_zookeeper(&self) -> bool {
+        !self.zookeeper_users().others.is_empty()
+    }
+
+    fn zookeeper_users(&self) -> ZooKeeperUsers<'_> {
         let nodes: Vec<_> = self.nodes.iter().map(|node| &node.source).collect();
-        !ZooKeeperUsers::from_nodes(&nodes).others.is_empty()
+        ZooKeeperUsers::from_nodes(&nodes)
     }
 
     /// Removes the services of ZooKeeper, the references to them, and the declarations of volumes that only they use.

@@ -273,3 +273,42 @@ fn only_the_value_of_the_image_counts_as_its_default() {
     assert!(is_image_default(&nodes[0], "log.dirs", "/bitnami/kafka/data"));
     assert!(!is_image_default(&nodes[0], "log.dirs", "/data"));
 }
+
+#[test]
+fn only_the_image_of_confluent_server_gets_its_setting_and_its_warning() {
+    const LINK_METADATA: &str = "KAFKA_CONFLUENT_CLUSTER_LINK_METADATA_TOPIC_ENABLE";
+    for (image, is_server) in [("confluentinc/cp-server:7.9.2", true), (CONFLUENT, false)] {
+        let nodes = compose_nodes(image, "", "");
+
+        for stage in [Stage::Controllers, Stage::Migrate] {
+            assert_eq!(variables(&generate(&nodes), stage).contains_key(LINK_METADATA), is_server, "{image}");
+        }
+        assert_eq!(severity("V12", &nodes).is_some(), is_server, "{image}");
+    }
+}
+
+#[test]
+fn tool_that_names_zookeeper_gets_an_edit_and_is_an_error_if_it_knows_no_broker() {
+    const ZOOKEEPER: &str = "SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL: 'zk:2181'";
+    const BROKERS: &str = "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'kafka:9092'";
+    for (variables, expected) in
+        [(ZOOKEEPER, Some(Error)), (&format!("{ZOOKEEPER}, {BROKERS}"), Some(Warning)), (BROKERS, None)]
+    {
+        let registry =
+            format!("\n  sr: {{image: confluentinc/cp-schema-registry, environment: {{{variables}}}}}");
+        let nodes = compose_nodes(CONFLUENT, "", &registry);
+
+        let edit = "# - remove SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL from service sr";
+        assert_eq!(severity("F09", &nodes), expected, "{variables}");
+        assert_eq!(final_file(&nodes).contains(edit), expected.is_some(), "{variables}");
+    }
+}
+
+#[test]
+fn proposed_controller_avoids_the_port_of_jmx() {
+    for (variable, port) in
+        [("", 9094), ("JMX_PORT: 9094", 9095), ("KAFKA_OPTS: -javaagent:/a.jar=9094:/a", 9095)]
+    {
+        assert_eq!(generate(&compose_nodes(CONFLUENT, "", variable)).voters[0].port, port, "{variable}");
+    }
+}

@@ -2,6 +2,7 @@
 //!
 //! They follow public descriptions of its migration. No test runs Confluent Platform.
 
+use kr_kafka::image::split_reference;
 use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
@@ -28,12 +29,22 @@ pub fn apache_release(release: Release) -> Option<Release> {
     Some(Release { major, minor, ..release })
 }
 
-/// Returns true if a node has settings of Confluent Server. The community edition has `confluent.support.*` too.
+/// Returns true if a node runs the image of the community edition, which migrates as Apache Kafka does.
+pub(crate) fn has_community_image(node: &Properties) -> bool {
+    image_name(node) == Some("cp-kafka")
+}
+
+fn image_name(node: &Properties) -> Option<&str> {
+    split_reference(node.image()?).map(|(_, name, _)| name)
+}
+
+/// Returns true if a node has the image or settings of Confluent Server. The community edition has `confluent.support.*` too.
 pub(crate) fn is_server(node: &Properties) -> bool {
-    node.entries().any(|(key, value)| {
-        key.starts_with("confluent.") && !key.starts_with("confluent.support.")
-            || value.trim() == SERVER_AUTHORIZER
-    })
+    image_name(node) == Some("cp-server")
+        || node.entries().any(|(key, value)| {
+            key.starts_with("confluent.") && !key.starts_with("confluent.support.")
+                || value.trim() == SERVER_AUTHORIZER
+        })
 }
 
 /// Adds the settings for migration mode.

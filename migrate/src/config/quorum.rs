@@ -94,6 +94,11 @@ fn propose_services(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec<V
         services().flat_map(|service| host_ports(&service.document)).collect();
     taken_ports
         .extend(brokers.iter().flat_map(|broker| broker.bound_listeners()).map(|listener| listener.port));
+    // A controller inherits the variables that open ports for monitoring.
+    let variables = services().flat_map(|service| &service.variables);
+    for (_, value) in variables.filter(|(name, _)| name.contains("JMX") || name.ends_with("_OPTS")) {
+        taken_ports.extend(value.split(['=', ':', ' ']).flat_map(str::parse::<u16>));
+    }
     let is_on_host = services().any(|service| uses_host_network(&service.fields));
 
     let ids = (FIRST_ID..).filter(|id| !taken_ids.contains(id));

@@ -8,6 +8,9 @@ use serde_json::Value;
 
 use super::service::{Storage, storage};
 
+/// Official image of ZooKeeper that Kafka 3.9 works with.
+pub(crate) const ZOOKEEPER_IMAGE: &str = "zookeeper:3.8";
+
 /// Release of Kafka on the way to Kafka 4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
@@ -92,7 +95,7 @@ impl ZooKeeperImage {
         let mut parts = name.rsplit('/');
         Some(match (parts.next()?, parts.next().unwrap_or("library")) {
             ("zookeeper", "library" | "docker.io") => {
-                image(&["/data", "/datalog"], 1000, before((3, 5), "zookeeper:3.8"))
+                image(&["/data", "/datalog"], 1000, before((3, 5), ZOOKEEPER_IMAGE))
             }
             ("cp-zookeeper", "confluentinc") => image(
                 &["/var/lib/zookeeper/data", "/var/lib/zookeeper/log"],
@@ -109,7 +112,7 @@ impl ZooKeeperImage {
             }
             ("zookeeper", "wurstmeister") => {
                 let release = if line.is_some() { tag } else { "3.4.13" };
-                let old = image(&[&format!("/opt/zookeeper-{release}/data")], 1000, Some("zookeeper:3.8"));
+                let old = image(&[&format!("/opt/zookeeper-{release}/data")], 1000, Some(ZOOKEEPER_IMAGE));
                 Self { new_directory: Some("/data"), ..old }
             }
             _ => return None,

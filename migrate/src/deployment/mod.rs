@@ -96,6 +96,13 @@ pub(crate) fn is_image_default(node: &Properties, key: &str, value: &str) -> boo
     }
 }
 
+/// Returns a variable to which the settings or the image of a service refer, and which has no value.
+pub(crate) fn unset_variable(node: &Properties) -> Option<String> {
+    let service = node.service()?;
+    let mut values = node.entries().map(|(_, value)| value).chain(service.image.as_deref());
+    values.find_map(|value| service.document.unset_variable_in(value)).map(str::to_owned)
+}
+
 /// Returns the reason why no override can be written for a service of a Compose file.
 pub(crate) fn unmanageable(node: &Properties) -> Option<Symptom> {
     let service = node.service()?;
@@ -107,15 +114,17 @@ pub(crate) fn unmanageable(node: &Properties) -> Option<Symptom> {
         return reason(format!("it also depends on {}", file.display()), MERGE_FILES);
     }
     // Compose makes such a reference empty. A broker that restarts with an empty setting may fail, or change.
-    let mut values = node.entries().map(|(_, value)| value).chain(service.image.as_deref());
-    if let Some(name) = values.find_map(|value| service.document.unset_variable_in(value)) {
+    if let Some(name) = unset_variable(node) {
         return reason(
             format!("the variable {name} is not set"),
             "export it, or set it in .env beside the Compose file; its value may be empty",
         );
     }
     let Some(image) = node.known_image().filter(|image| image.cluster_id_variable.is_some()) else {
-        return reason("its image is not one of Confluent, Bitnami or Debezium".to_owned(), USE_FUNCTIONS);
+        return reason(
+            "it does not name an image of Confluent, Bitnami or Debezium".to_owned(),
+            USE_FUNCTIONS,
+        );
     };
     if let Some(mode) = service.fields["network_mode"].as_str().filter(|mode| *mode != "host") {
         return reason(

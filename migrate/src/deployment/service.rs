@@ -64,6 +64,18 @@ pub(crate) fn names(field: &Value) -> Vec<&str> {
     }
 }
 
+/// Returns the names and values in the `environment` of a service.
+pub(crate) fn environment(service: &Value) -> impl Iterator<Item = (&str, &str)> {
+    let field = &service["environment"];
+    names(field)
+        .into_iter()
+        .filter_map(|entry| entry.split_once('=').or(Some(entry).zip(field[entry].as_str())))
+}
+
+pub(crate) fn variable<'a>(service: &'a Value, name: &str) -> Option<&'a str> {
+    environment(service).find(|(other, _)| *other == name).map(|(_, value)| value)
+}
+
 pub(crate) fn mounts(service: &Value) -> Vec<Mount<'_>> {
     let parse = |field: &str| entries(&service[field]).iter().filter_map(Mount::parse);
     parse("volumes")
@@ -148,6 +160,11 @@ pub(crate) fn services(document: &ComposeDocument) -> impl Iterator<Item = (&Str
 /// Returns the ports of the host that the services of a file use.
 pub(crate) fn host_ports(document: &ComposeDocument) -> BTreeSet<u16> {
     services(document).flat_map(|(_, service)| published_ports(service)).map(|port| port.published).collect()
+}
+
+/// Returns the fixed port of the host that leads to a port of a container.
+pub(crate) fn host_port(service: &Value, port: u16) -> Option<u16> {
+    published_ports(service).into_iter().find(|published| published.target == port).map(|port| port.published)
 }
 
 pub(crate) fn uses_host_network(service: &Value) -> bool {

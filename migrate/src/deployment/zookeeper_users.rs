@@ -5,7 +5,7 @@
 use kr_kafka::properties::Properties;
 use serde_json::Value;
 
-use super::service::{ZooKeeperService, mounts, names, services, zookeeper_services};
+use super::service::{ZooKeeperService, environment, mounts, names, services, variable, zookeeper_services};
 
 /// Parts of the names of images that use ZooKeeper only for Kafka.
 const KAFKA_TOOLS: [&str; 9] = [
@@ -20,11 +20,44 @@ const KAFKA_TOOLS: [&str; 9] = [
     "cruise-control",
 ];
 
-/// Names of the services that use ZooKeeper, apart from the nodes.
+/// Variables with which Confluent's Schema Registry and REST Proxy find the brokers: through ZooKeeper, and directly.
+const BROKER_LOOKUPS: [(&str, &str); 2] = [
+    ("SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL", "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS"),
+    ("KAFKA_REST_ZOOKEEPER_CONNECT", "KAFKA_REST_BOOTSTRAP_SERVERS"),
+];
+
+/// Service that uses ZooKeeper only for Kafka.
+pub(crate) struct KafkaTool<'a> {
+    pub name: &'a str,
+    /// Variables that name ZooKeeper. Empty if only a command does.
+    variables: Vec<String>,
+    /// Variable that the tool lacks to find brokers in KRaft mode, which do not register in ZooKeeper.
+    pub missing_variable: Option<&'static str>,
+}
+
+impl<'a> KafkaTool<'a> {
+    fn new(name: &'a str, service: &Value, servers: &[ZooKeeperService<'_>]) -> Self {
+        let with_address =
+            environment(service).filter(|(_, value)| names_server(&Value::from(*value), servers));
+        let variables = with_address.map(|(name, _)| name.to_owned()).collect();
+
+        let has = |name: &str| variable(service, name).is_some();
+        let lookup = BROKER_LOOKUPS.into_iter().find(|(old, new)| has(old) && !has(new));
+        let missing_variable = if service["env_file"].is_null() { lookup.map(|(_, new)| new) } else { None };
+        Self { name, variables, missing_variable }
+    }
+
+    /// Names the settings that lead the tool to ZooKeeper.
+    pub(crate) fn zookeeper_settings(&self) -> String {
+        if self.variables.is_empty() { "ZooKeeper's address".to_owned() } else { self.variables.join(", ") }
+    }
+}
+
+/// Services that use ZooKeeper, apart from the nodes.
 #[derive(Default)]
 pub(crate) struct ZooKeeperUsers<'a> {
     /// Tools that must connect to the brokers after the migration.
-    pub kafka_tools: Vec<&'a str>,
+    pub kafka_tools: Vec<KafkaTool<'a>>,
     /// Services that may have their own data in ZooKeeper.
     pub others: Vec<&'a str>,
 }
@@ -47,7 +80,7 @@ impl<'a> ZooKeeperUsers<'a> {
             let has_address = fields.iter().any(|field| names_server(&service[*field], &servers));
             if KAFKA_TOOLS.iter().any(|tool| image.contains(tool)) {
                 if has_address {
-                    users.kafka_tools.push(name);
+                    users.kafka_tools.push(KafkaTool::new(name, service, &servers));
                 }
                 continue;
             }

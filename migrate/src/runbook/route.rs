@@ -284,7 +284,7 @@ fn to_kafka_4(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     }
     steps.push(step(
         "when all nodes run the new release and work well, run `kr feature upgrade --release VERSION` with its Kafka \
-        version, such as 4.1; this rules out a downgrade",
+        version, such as 4.0; this rules out a downgrade",
     ));
     steps
 }

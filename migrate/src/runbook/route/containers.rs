@@ -14,18 +14,20 @@ use super::{BRIDGE, UpgradeStep, WITH_ZOOKEEPER_3_5, current_protocol, default_q
 use crate::checks::{Facts, ReleaseEvidence, Software, registered};
 use crate::config::inner_listener::InnerListener;
 use crate::config::{PROTOCOL_VERSION, kafka2};
-use crate::deployment::images::{Target, ZooKeeperImage, library_directory, next_image};
+use crate::deployment::images::{Target, ZOOKEEPER_IMAGE, ZooKeeperImage, library_directory, next_image};
 use crate::deployment::service::{
-    Storage, is_in_memory, log_directories, misplaced_volume, missing_zookeeper_port, published_listeners,
-    storage, zookeeper_services,
+    Storage, host_port, host_ports, is_in_memory, log_directories, misplaced_volume, missing_zookeeper_port,
+    mounts, published_listeners, storage, variable, zookeeper_services,
 };
-use crate::deployment::{has_image_of, unmanageable};
+use crate::deployment::{has_image_of, unmanageable, unset_variable};
 
 /// First line of Kafka whose image from Confluent does not run as root (Confluent Platform 6.0).
 const WITHOUT_ROOT: (u16, u16) = (2, 6);
 /// A broker that stops before it has reconnected to ZooKeeper leaves its registration behind, and does not start again
 /// until its session has expired. That takes 18 seconds by default.
 const WAIT_FOR_SESSIONS: &str = "sleep 30";
+const DEFAULT_PORT: u16 = 9092;
+const DOCKER_SOCKET: &str = "/var/run/docker.sock";
 /// Variables that only wurstmeister's image understands, or that Confluent's rejects.
 const OF_WURSTMEISTER: [&str; 10] = [
     "KAFKA_PORT",
@@ -69,6 +71,12 @@ impl<'a> ComposeRoute<'a> {
 
     /// Returns everything that the project needs before the migration.
     pub(super) fn before_migration(&self, needs_upgrade: bool) -> Vec<UpgradeStep> {
+        // Every later step would rest on an empty value.
+        if let Some(name) = self.unset_variable() {
+            let advice = format!("set {name} and the other variables of the file, in your shell or in .env");
+            return vec![step(advice), step("repeat this command")];
+        }
+
         let mut steps = Vec::from_iter(self.find_release());
         let mut changes = self.changes(needs_upgrade);
 
@@ -109,6 +117,15 @@ impl<'a> ComposeRoute<'a> {
         Some(
             [self.file.steps(purpose, controllers), self.file.steps("upgrade the brokers", brokers)].concat(),
         )
+    }
+
+    /// Returns a variable without a value in the settings of a broker, or in the ports of ZooKeeper.
+    fn unset_variable(&self) -> Option<String> {
+        let document = self.file.0;
+        let in_ports = zookeeper_services(self.brokers[0].0).iter().find_map(|server| {
+            document.unset_variable_in(&document.services[server.name]["ports"].to_string())
+        });
+        self.brokers.iter().find_map(|(node, _)| unset_variable(node)).or(in_ports.map(str::to_owned))
     }
 
     fn is_older_than(&self, line: (u16, u16)) -> bool {
@@ -179,11 +196,42 @@ impl<'a> ComposeRoute<'a> {
         let placeholder =
             if target == Target::Kafka2 { "IMAGE-WITH-KAFKA-2.8" } else { "IMAGE-WITH-KAFKA-3.9" };
         change.image = Some(next_image(node, target).map_or(placeholder.to_owned(), |image| image.reference));
+
+        if let Some(service) = node.service().filter(|service| !service.fields["build"].is_null()) {
+            let build = ComposeFile(&service.document).command(&format!("build {}", word(&service.name)));
+            change.other_changes.push(format!("put that release into its Dockerfile, and run `{build}`"));
+        }
+    }
+
+    /// Returns the settings of a broker with the port that wurstmeister's image finds by asking Docker. A random port
+    /// becomes a fixed one.
+    fn with_host_port(&self, (node, service): Broker<'_>, change: &mut ServiceChange) -> Properties {
+        let mut node = node.clone();
+        let has_port = ["advertised.port", "advertised.listeners", "listeners"]
+            .iter()
+            .any(|key| node.get(key).is_some());
+        if has_port || !has_image_of(&node, Vendor::Wurstmeister) || !has_docker_socket(service) {
+            return node;
+        }
+
+        let inner = node.get("port").and_then(|port| port.parse().ok()).unwrap_or(DEFAULT_PORT);
+        let published = host_port(&service.fields, inner).unwrap_or_else(|| {
+            let used = host_ports(self.file.0);
+            let earlier = self.brokers.iter().take_while(|(_, other)| other.name != service.name).count();
+            let free = (inner..u16::MAX).filter(|port| !used.contains(port)).nth(earlier).unwrap_or(inner);
+            change.port = Some(format!("{free}:{inner}"));
+            free
+        });
+        if published != inner && node.get("advertised.host.name").is_some() {
+            node.set("advertised.port", &published.to_string(), None);
+        }
+        node
     }
 
     /// Returns the change with which a broker keeps its data, id, addresses and protocol version, and can be reached.
     fn first_change(&self, (node, service): Broker<'_>, target: Option<Target>) -> ServiceChange {
         let mut change = ServiceChange { wait: self.wait(node), ..ServiceChange::new(&service.name) };
+        let node = &self.with_host_port((node, service), &mut change);
         if let Some(target) = target {
             Self::change_image(node, target, &mut change);
             if node.get(PROTOCOL_VERSION).is_none() {
@@ -275,9 +323,14 @@ impl<'a> ComposeRoute<'a> {
                         .push("make sure that its data is in a volume, or the restart deletes it".to_owned());
                 }
             }
-            if change.image.is_some() && servers.len() > 1 {
-                let rejoin = "end each address in ZOO_SERVERS with \";2181\" if the image is zookeeper:3.8, and let the server rejoin";
-                change.other_changes.push(format!("{rejoin} before the next step"));
+            if change.image.as_deref() == Some(ZOOKEEPER_IMAGE)
+                && let Some(list) = variable(fields, "ZOO_SERVERS").filter(|list| !list.contains(';'))
+            {
+                // This image opens only the client ports that the list names.
+                let port = variable(fields, "ZOO_PORT").unwrap_or("2181");
+                let with_port: Vec<_> =
+                    list.split_whitespace().map(|entry| format!("{entry};{port}")).collect();
+                change.set("ZOO_SERVERS", with_port.join(" "));
             }
 
             let purpose = if change.image.is_some() {
@@ -361,11 +414,15 @@ impl<'a> ComposeRoute<'a> {
             return None;
         }
 
-        let directory = match log_directories(node).into_iter().next() {
-            Some(directory) => directory.replace("-HOSTNAME", "-$(cat /etc/hostname)"),
-            None => "/tmp/kafka-logs".to_owned(),
-        };
-        let script = word(&format!("grep broker.id {directory}/meta.properties"));
+        let script = word(&match log_directories(node).first().filter(|_| node.known_image().is_some()) {
+            Some(directory) => {
+                format!(
+                    "grep broker.id {}/meta.properties",
+                    directory.replace("-HOSTNAME", "-$(cat /etc/hostname)")
+                )
+            }
+            None => "find / -name meta.properties -exec grep -H broker.id {} + 2>/dev/null".to_owned(),
+        });
         let command = self.file.command(&format!("exec {} sh -c {script}", word(&service.name)));
         let advice = format!("show the generated id of {}, and use it in place of ID below", service.name);
         Some(UpgradeStep { commands: vec![command], ..step(advice) })
@@ -438,6 +495,12 @@ fn leave_wurstmeister(node: &Properties, service: &Service, change: &mut Service
         change.set(node.spelling(ADVERTISED), listeners.collect::<Vec<_>>().join(","));
     }
 
+    // Confluent's image would listen on the advertised port.
+    let has_other_port = upgraded.advertised_listeners().iter().any(|listener| listener.port != DEFAULT_PORT);
+    if has_other_port && upgraded.get("listeners").is_none() {
+        change.set(node.spelling("listeners"), format!("PLAINTEXT://:{DEFAULT_PORT}"));
+    }
+
     let removed: Vec<&str> =
         OF_WURSTMEISTER.into_iter().filter(|name| service.variables.contains_key(*name)).collect();
     for command in
@@ -450,4 +513,13 @@ fn leave_wurstmeister(node: &Properties, service: &Service, change: &mut Service
     if !removed.is_empty() {
         change.other_changes.push(format!("remove {}", removed.join(", ")));
     }
+
+    // Only wurstmeister's start script needs the socket, which gives a container control of the host.
+    if has_docker_socket(service) {
+        change.other_changes.push(format!("remove the mount of {DOCKER_SOCKET}"));
+    }
+}
+
+fn has_docker_socket(service: &Service) -> bool {
+    mounts(&service.fields).iter().any(|mount| mount.target == Path::new(DOCKER_SOCKET))
 }

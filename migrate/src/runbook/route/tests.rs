@@ -57,7 +57,7 @@ fn follow(project: &mut Value, release: &str) {
             .split("; ")
             .filter_map(|part| part.strip_prefix("remove "))
             .flat_map(|names| names.split(", "));
-        for name in removed {
+        for name in removed.filter(|name| !name.starts_with("the mount")) {
             project["services"]["kafka"]["environment"].as_object_mut().unwrap().remove(name).unwrap();
         }
     }
@@ -132,6 +132,58 @@ fn wurstmeister_keeps_its_data_its_id_and_its_defaults() {
         environment["KAFKA_ADVERTISED_HOST_NAME"].is_null() && environment["KAFKA_CREATE_TOPICS"].is_null()
     );
     assert_eq!(project["services"]["zk"]["environment"]["ZOO_DATA_LOG_DIR"], "/data");
+}
+
+#[test]
+fn successor_of_wurstmeister_loses_the_socket_of_docker() {
+    let mut project = project("zookeeper:3.8", "wurstmeister/kafka", INNER);
+    assert!(!text(&project).contains("docker.sock"));
+
+    project["services"]["kafka"]["volumes"] = json!(["/var/run/docker.sock:/var/run/docker.sock"]);
+    assert!(text(&project).contains("remove the mount of /var/run/docker.sock"));
+}
+
+#[test]
+fn successor_of_wurstmeister_advertises_a_port_that_the_host_publishes() {
+    for (entry, advertised, ports) in [
+        ("9092:9092", "PLAINTEXT://h:9092", json!(["9092:9092"])),
+        ("19092:9092", "PLAINTEXT://h:19092", json!(["19092:9092"])),
+        ("9092", "PLAINTEXT://h:9092", json!(["9092", "9092:9092"])),
+    ] {
+        let mut project = project("zookeeper:3.8", "wurstmeister/kafka", "KAFKA_ADVERTISED_HOST_NAME=h");
+        project["services"]["kafka"]["volumes"] = json!(["/var/run/docker.sock:/var/run/docker.sock"]);
+        project["services"]["kafka"]["ports"] = json!([entry]);
+
+        follow(&mut project, "");
+
+        let broker = &project["services"]["kafka"];
+        assert_eq!(broker["environment"]["KAFKA_ADVERTISED_LISTENERS"], advertised);
+        assert_eq!(broker["ports"], ports);
+        assert_eq!(broker["environment"]["KAFKA_LISTENERS"] == "PLAINTEXT://:9092", entry == "19092:9092");
+    }
+}
+
+#[test]
+fn unset_variable_comes_before_every_change() {
+    let variables = "KAFKA_BROKER_ID=1 KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://${HOST}:9092";
+    let text = text(&project("zookeeper:3.8", "confluentinc/cp-kafka:7.5.0", variables));
+    assert!(text.contains("set HOST") && !text.contains("up -d"), "{text}");
+}
+
+#[test]
+fn built_image_is_rebuilt_and_searched_for_its_id() {
+    let mut project = project("zookeeper:3.8", "own", LOCALHOST);
+    project["services"]["kafka"]["build"] = json!(".");
+    let text = with_facts(&project, "3.3.2", Route::of).lines().join("\n");
+    assert!(text.contains("Dockerfile") && text.contains("find / -name meta.properties"), "{text}");
+}
+
+#[test]
+fn upgraded_zookeeper_keeps_its_client_port() {
+    let mut project = project("zookeeper:3.4.9", "confluentinc/cp-kafka:7.5.0", INNER);
+    project["services"]["zk"]["environment"] = json!({"ZOO_SERVERS": "server.1=zk:2888:3888"});
+    follow(&mut project, "");
+    assert_eq!(project["services"]["zk"]["environment"]["ZOO_SERVERS"], "server.1=zk:2888:3888;2181");
 }
 
 #[test]
