@@ -566,7 +566,11 @@ impl Client {
 
             // A broker in ZooKeeper mode answers before the controller has sent it anything, and calls every topic unknown.
             let has_no_metadata = answer.response.brokers.is_empty()
-                && answer.response.topics.iter().all(|topic| topic.partitions.is_empty());
+                && answer
+                    .response
+                    .topics
+                    .iter()
+                    .all(|topic| topic.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0);
             if has_no_metadata && !matches!(topics, Topics::Named([])) {
                 let reason = format!("{} has received no metadata from the controller", answer.address);
                 let code = ErrorCode::BROKER_NOT_AVAILABLE;
