@@ -28,6 +28,7 @@ pub mod names;
 pub mod nesting;
 pub mod properties;
 pub mod ranges;
+pub mod sentence;
 pub mod settings_file;
 pub mod shell;
 pub mod shorten;

@@ -2,6 +2,7 @@
 
 use kr_kafka::finding::{self, Symptom};
 
+use super::phrase::Phrase;
 use super::{Facts, Input};
 use crate::timeline::Step;
 
@@ -21,6 +22,10 @@ pub struct Rule {
     /// Reference: an issue, a KIP or a class of Kafka.
     pub reference: &'static str,
     pub(super) judge: fn(&Facts<'_>) -> Vec<Symptom>,
+    /// Problem and its consequence in full sentences, true for every symptom of the check.
+    pub(super) problem: &'static str,
+    /// Sentences for the symptoms. The first one that matches is used.
+    pub(super) phrases: &'static [Phrase],
 }
 
 /// Result of a check.

@@ -2,6 +2,7 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::timeline::Step;
 
@@ -15,6 +16,8 @@ pub(super) const CHECKS: &[Check] = &[Check {
         needs: &[Input::ZooKeeperOrProperties],
         reference: "confluentinc/librdkafka#4895, KAFKA-19444, Kafka's upgrade notes",
         judge: locked_out_clients,
+        problem: "Some logins would fail after a later upgrade to Kafka 4.",
+        phrases: &[Phrase::new("With {subject}, {evidence}")],
     },
 }];
 

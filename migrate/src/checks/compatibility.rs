@@ -2,6 +2,7 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
+use super::phrase::Phrase;
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::confluent::{self, LINK_METADATA, RULE_PROVIDERS, ZK_ACL};
@@ -19,6 +20,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "KafkaConfig",
             judge: ignored_by_kafka_3,
+            problem: "Kafka 3 ignores some old settings, so an upgrade can change addresses or quotas.",
+            phrases: &[Phrase::new("{subject} sets {evidence}")],
         },
     },
     Check {
@@ -31,6 +34,11 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeperOrProperties],
             reference: "Confluent's documentation, migration from ZooKeeper to KRaft",
             judge: confluent_platform,
+            problem: "Confluent Platform has its own requirements for the migration.",
+            phrases: &[
+                Phrase::for_subject("Confluent Platform", "{evidence}"),
+                Phrase::new("In {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -43,6 +51,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "tulios/kafkajs#1563",
             judge: automatic_topics,
+            problem: "In KRaft, the request that creates a topic automatically reports it as unknown.",
+            phrases: &[Phrase::new("With {subject}, {evidence}")],
         },
     },
 ];

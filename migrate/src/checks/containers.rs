@@ -7,6 +7,7 @@ use kr_kafka::image::{Image, Vendor};
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::Service;
 
+use super::phrase::Phrase;
 use super::software::LAST_LINE;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::inner_listener::InnerListener;
@@ -32,6 +33,12 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "docker compose up",
             judge: lost_data,
+            problem: "A broker's data can be lost when its container is replaced.",
+            phrases: &[
+                Phrase::for_evidence("sets no *", "{subject} {evidence}"),
+                Phrase::for_evidence("* (user *) *", "In {subject}, {1} {3}"),
+                Phrase::new("In {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -44,6 +51,17 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "Compose specification",
             judge: unfit_services,
+            problem: "A Compose service needs your attention before the migration.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "gets no overrides: *",
+                    "kr cannot write Compose overrides for {subject}: {1}",
+                ),
+                Phrase::for_subject("controller *", "For {subject}, {evidence}"),
+                Phrase::for_evidence("looks for *", "{subject} {evidence}")
+                    .with_fix("change the Compose file, then run `docker compose up -d --no-deps {id}`"),
+                Phrase::new("{subject} {evidence}"),
+            ],
         },
     },
     Check {
@@ -56,6 +74,15 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "KIP-866",
             judge: unreachable_brokers,
+            problem: "The new controller could not reach a broker from its own container.",
+            phrases: &[Phrase::for_evidence(
+                "advertises * between brokers*",
+                "{subject} advertises {1} between brokers",
+            )
+            .with_fix(
+                "add a listener for use inside the project; the dry run of the Compose file shows the \
+                     lines",
+            )],
         },
     },
 ];

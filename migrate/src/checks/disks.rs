@@ -6,6 +6,7 @@ use std::path::Path;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, releases, some};
 use crate::source::disks::{Disk, PartitionDir, Use, is_tmp_executable};
 use crate::source::log_facts::LogFacts;
@@ -27,12 +28,14 @@ pub(super) const CHECKS: &[Check] = &[
         id: "Q04",
         severity: Blocker,
         title: "the controllers were formatted for another cluster",
-        fix: "format them again with the cluster id in /cluster/id",
+        fix: "format the controllers again with the cluster id in the znode /cluster/id",
         rule: Rule {
             step: Controllers,
             needs: &[Input::ZooKeeper, Input::DisksOrControllers],
             reference: "kafka-storage format",
             judge: other_cluster,
+            problem: "The controllers were formatted for another cluster, so the brokers cannot join.",
+            phrases: &[Phrase::for_evidence("of cluster *", "{subject} has the cluster id {1}")],
         },
     },
     Check {
@@ -45,6 +48,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Nodes],
             reference: "KAFKA-16431, KAFKA-16195",
             judge: offline,
+            problem: "A log directory is offline. That would stop the broker during the migration.",
+            phrases: &[Phrase::new("{subject} reports a failure of {evidence}")],
         },
     },
     Check {
@@ -57,6 +62,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Mounts],
             reference: "zstd-jni, snappy-java",
             judge: no_exec,
+            problem: "Compression with zstd or Snappy can fail, because their libraries run from /tmp.",
+            phrases: &[Phrase::new("{subject} {evidence}")],
         },
     },
     Check {
@@ -64,7 +71,14 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Blocker,
         title: "logs without a topic id: the migration of the broker fails on them",
         fix: "restart with inter.broker.protocol.version 2.8 or newer, and remove unused directories",
-        rule: Rule { step: Migrate, needs: &[Input::Disks], reference: "KAFKA-16814", judge: no_id },
+        rule: Rule {
+            step: Migrate,
+            needs: &[Input::Disks],
+            reference: "KAFKA-16814",
+            judge: no_id,
+            problem: "A broker would fail to migrate, because some of its logs have no topic id.",
+            phrases: &[Phrase::new("In {subject}, this affects {evidence}")],
+        },
     },
     Check {
         id: "F02",
@@ -76,30 +90,44 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper, Input::Disks],
             reference: "KAFKA-16180, KAFKA-14616",
             judge: other_id,
+            problem: "Some logs belong to an older topic of the same name. The broker would set them aside.",
+            phrases: &[Phrase::new("In {subject}, this affects {evidence}")],
         },
     },
     Check {
         id: "F03",
         severity: Warning,
         title: "logs of partitions that are not assigned to the broker: they become stray logs",
-        fix: "check that no one needs them",
+        fix: "save these logs if you still need their records",
         rule: Rule {
             step: Migrate,
             needs: &[Input::ZooKeeper, Input::DisksOrNodes],
             reference: "KAFKA-15605",
             judge: unassigned,
+            problem: "A broker has logs of partitions that are not assigned to it. KRaft sets them aside.",
+            phrases: &[Phrase::new("{subject} holds {evidence}")],
         },
     },
     Check {
         id: "F04",
         severity: Error,
         title: "meta.properties is missing or belongs to another broker",
-        fix: "restore it; never format a broker's storage",
+        fix: "restore the broker's own meta.properties; never format a broker's storage",
         rule: Rule {
             step: Migrate,
             needs: &[Input::Disks],
             reference: "BrokerMetadataCheckpoint",
             judge: meta,
+            problem: "A broker may not start, because a meta.properties file is missing or does not fit.",
+            phrases: &[
+                Phrase::for_evidence("of cluster *", "{subject} has the cluster id {1}"),
+                Phrase::for_evidence(
+                    "of different brokers: *",
+                    "The log directories belong to the brokers {1}",
+                ),
+                Phrase::for_evidence("version *", "The file in {subject} has {evidence}"),
+                Phrase::new("{subject} {evidence}"),
+            ],
         },
     },
     Check {
@@ -107,7 +135,14 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Warning,
         title: "metadata log left over from an earlier attempt",
         fix: "delete __cluster_metadata-0 while the broker is stopped",
-        rule: Rule { step: Migrate, needs: &[Input::Disks], reference: "KAFKA-16463", judge: old_log },
+        rule: Rule {
+            step: Migrate,
+            needs: &[Input::Disks],
+            reference: "KAFKA-16463",
+            judge: old_log,
+            problem: "A broker still has the metadata log of an earlier attempt, which can break this one.",
+            phrases: &[Phrase::new("{subject} {evidence}")],
+        },
     },
     Check {
         id: "F06",
@@ -119,6 +154,11 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::DisksOrNodes],
             reference: "KAFKA-16082, KAFKA-16297",
             judge: transient_logs,
+            problem: "Some logs are being moved, deleted or set aside. KRaft can mishandle them at startup.",
+            phrases: &[
+                Phrase::for_evidence("is moving *", "{subject} {evidence}"),
+                Phrase::new("{subject} holds {evidence}"),
+            ],
         },
     },
     Check {
@@ -131,6 +171,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ControllerProperties],
             reference: "metadata.log.dir",
             judge: temporary_log,
+            problem: "The controllers would keep the only copy of the metadata where it can be lost.",
+            phrases: &[Phrase::new("For {subject}, {evidence}")],
         },
     },
 ];

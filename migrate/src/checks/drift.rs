@@ -9,6 +9,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{Properties, keys};
 use kr_maps::CollectMap;
 
+use super::phrase::Phrase;
 use super::registered_settings::{acls_without_authorizer, differences_from_registration};
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, registered, some};
@@ -35,17 +36,20 @@ pub fn closes_gate(check: &str, severity: Severity, fail_on: Severity) -> bool {
     severity >= fail_on || check == PHASES_DIFFER
 }
 
-const fn rule(step: Step, judge: fn(&Facts<'_>) -> Vec<Symptom>) -> Rule {
-    Rule { step, needs: &[Input::Properties], reference: "KafkaConfig", judge }
-}
-
 pub(super) const CHECKS: &[Check] = &[
     Check {
         id: PHASES_DIFFER,
         severity: Severity::Error,
         title: "the files of a node for different phases give it different settings: the gates stay closed",
-        fix: "use the same values in all of them; change settings before or after the migration",
-        rule: rule(Step::Kraft, |facts| Drift::of(facts).between_phases),
+        fix: "give each broker its own id, and the same values in all its files; change settings before or after the migration",
+        rule: Rule {
+            step: Step::Kraft,
+            needs: &[Input::Properties],
+            reference: "KafkaConfig",
+            judge: |facts| Drift::of(facts).between_phases,
+            problem: "A node's settings would change between the phases, so the gates stay closed.",
+            phrases: &[Phrase::new("In {subject}, {evidence}")],
+        },
     },
     Check {
         id: DIFFERS_FROM_CLUSTER,
@@ -53,14 +57,42 @@ pub(super) const CHECKS: &[Check] = &[
         title: "a file differs from what the node runs with: the next restart would change these settings",
         fix: "use a current copy of the node's file, with the --override options of its service; to change a setting, \
             restart the node with it first, or waive this finding",
-        rule: rule(Step::Prepare, |facts| Drift::of(facts).from_cluster),
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Properties],
+            reference: "KafkaConfig",
+            judge: |facts| Drift::of(facts).from_cluster,
+            problem: "A file does not match the running cluster. A restart with it could change settings.",
+            phrases: &[
+                Phrase::for_evidence("has *", "{subject} {evidence}"),
+                Phrase::for_evidence("lacks *", "{subject} {evidence}"),
+                Phrase::for_evidence("uses *", "{subject} {evidence}"),
+                Phrase::for_evidence("belongs *", "{subject} {evidence}"),
+                Phrase::new("In {subject}, {evidence}"),
+            ],
+        },
     },
     Check {
         id: NOT_COMPARED,
         severity: Severity::Warning,
         title: "settings that were not compared with the running brokers",
         fix: "plan.sh compares them with the files on the machines; without it, specify fresh copies with --installed",
-        rule: rule(Step::Prepare, |facts| Drift::of(facts).not_compared),
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Properties],
+            reference: "KafkaConfig",
+            judge: |facts| Drift::of(facts).not_compared,
+            problem: "Some settings were not compared with the running brokers. A restart could change them.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "hidden by the broker, or not known here: *",
+                    "For {subject}, kr cannot see the current {1}",
+                ),
+                Phrase::for_evidence("did not *", "{subject} {evidence}"),
+                Phrase::for_evidence("the id of *", "{subject} belongs to an unknown node"),
+                Phrase::new("For {subject}, kr cannot verify {evidence}"),
+            ],
+        },
     },
 ];
 

@@ -7,6 +7,7 @@ use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder};
 use kr_kafka::secrets::is_secret_config;
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, registered, some};
 use crate::config::effective::{
     DynamicConfig, EffectiveConfig, ListenerEffect, NodeMode, Violation, broker_id, encoder_secrets,
@@ -21,7 +22,7 @@ use Severity::{Blocker, Error, Warning};
 
 /// Settings that define the listeners of a node.
 const LISTENER_KEYS: [&str; 3] = ["listeners", "advertised.listeners", PROTOCOL_MAP];
-const COPY_TO_FILE: &str = "copy the dynamic values into the node's file; `kr migrate prepare` does so if it can read \
+const COPY_TO_FILE: &str = "copy the dynamic values into the node's file; `kr migrate prepare DIR` does so if it can read \
     ZooKeeper. Then check the generated files";
 const READ_FILE: &str = "specify the broker's file with --properties: it must have the same values";
 
@@ -36,6 +37,14 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "DynamicListenerConfig",
             judge: dynamic_listeners,
+            problem: "Listeners were changed at run time. KRaft does not support that, and uses the file.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "*: the broker's file was not read",
+                    "{znode} sets {1}, and the broker's file was not read",
+                ),
+                Phrase::new("For {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -48,6 +57,14 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "BrokerServer, SocketServer",
             judge: listener_security,
+            problem: "Security settings were changed at run time. In KRaft, listeners start from the file.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "*: the broker's file was not read",
+                    "{znode} sets {1}, and the broker's file was not read",
+                ),
+                Phrase::new("For {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -60,30 +77,36 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "DynamicBrokerConfig",
             judge: rejected_settings,
+            problem: "If KRaft rejects one dynamic config of a node, it ignores all the others too.",
+            phrases: &[Phrase::new("For {subject}, {evidence}")],
         },
     },
     Check {
         id: "B30",
         severity: Blocker,
         title: "settings with which a node does not start",
-        fix: "correct them in the file",
+        fix: "correct these settings before the node restarts",
         rule: Rule {
             step: Step::Prepare,
             needs: &[Input::Properties],
             reference: "KafkaConfig, ChannelBuilders",
             judge: invalid_files,
+            problem: "Some settings can keep a node from starting.",
+            phrases: &[Phrase::new("In {subject}, {evidence}")],
         },
     },
     Check {
         id: "C15",
         severity: Warning,
         title: "invalid configuration values of brokers: brokers ignore them in both modes",
-        fix: "correct or delete them",
+        fix: "correct or delete these dynamic configs",
         rule: Rule {
             step: Step::Migrate,
             needs: &[Input::ZooKeeper],
             reference: "DynamicBrokerConfig",
             judge: ignored_settings,
+            problem: "Some dynamic broker configs are invalid. Brokers ignore them, also in KRaft.",
+            phrases: &[Phrase::new("{znode} has an invalid entry: {evidence}")],
         },
     },
     Check {
@@ -96,6 +119,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeperOrProperties],
             reference: "ConnectionQuotas",
             judge: unresolved_hosts,
+            problem: "Connection limits fail if one of their hosts does not resolve.",
+            phrases: &[Phrase::for_evidence("*: *", "In {1} of {subject}, {2}")],
         },
     },
 ];

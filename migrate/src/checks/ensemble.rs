@@ -2,6 +2,7 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::source::zk_servers::ZkServer;
 use crate::timeline::Step;
@@ -20,18 +21,32 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Severity::Warning,
         title: "outdated ZooKeeper servers",
         fix: "upgrade ZooKeeper to 3.8",
-        rule: Rule { step: Step::Prepare, needs: &[Input::ZkServers], reference: "KIP-902", judge: old },
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::ZkServers],
+            reference: "KIP-902",
+            judge: old,
+            problem: "ZooKeeper is older than the release that Kafka 3.9 is built for.",
+            phrases: &[Phrase::new("The server {subject} {evidence}")],
+        },
     },
     Check {
         id: "O02",
         severity: Severity::Error,
         title: "the ensemble is unhealthy or cannot tolerate a failure",
-        fix: "repair it first: the migration needs ZooKeeper until the end",
+        fix: "make sure that at least three ZooKeeper servers run, and that all of them answer promptly",
         rule: Rule {
             step: Step::Controllers,
             needs: &[Input::ZkServers],
             reference: "mntr",
             judge: unhealthy,
+            problem: "ZooKeeper is unhealthy or cannot tolerate a failure. The migration depends on it.",
+            phrases: &[
+                Phrase::for_subject("ensemble", "{evidence}"),
+                Phrase::for_evidence("does not answer", "The server {subject} {evidence}"),
+                Phrase::for_evidence("average *", "The server {subject} has an {evidence}"),
+                Phrase::new("The server {subject} reports {evidence}"),
+            ],
         },
     },
 ];

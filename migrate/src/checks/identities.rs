@@ -7,6 +7,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{Properties, has_placeholder, login_key};
 
 use super::effective::configured_nodes;
+use super::phrase::Phrase;
 use super::properties::{migrating_controllers, resolved};
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::kerberos_rules::KerberosName;
@@ -31,6 +32,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ControllerProperties],
             reference: "confluentinc/confluent-kubernetes-examples#386",
             judge: no_credentials,
+            problem: "The controllers could not log in to the brokers, which would get no updates.",
+            phrases: &[Phrase::new("{subject} has {evidence}")],
         },
     },
     Check {
@@ -43,6 +46,14 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "zookeeper.set.acl",
             judge: unreachable_nodes,
+            problem: "No ZooKeeper identity may write to all znodes, so the controllers would be rejected.",
+            phrases: &[
+                Phrase::for_evidence("no identity *", "Nobody may write to {subject}"),
+                Phrase::for_evidence(
+                    "* may write to * secured*",
+                    "The identity {1} may write to {2} of the secured znodes, but not to {subject}",
+                ),
+            ],
         },
     },
     Check {
@@ -55,18 +66,22 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "ZooKeeper's SASL authentication",
             judge: identities_of_hosts,
+            problem: "ZooKeeper treats each host as another identity, and may reject the new controllers.",
+            phrases: &[Phrase::new("Its ACLs name {evidence}")],
         },
     },
     Check {
         id: "S08",
         severity: Warning,
         title: "certificates of controllers do not allow client authentication, or lack host names",
-        fix: "reissue them with client authentication and all host names",
+        fix: "reissue the certificates with client authentication and all host names",
         rule: Rule {
             step: Controllers,
             needs: &[Input::Certificates],
             reference: "ssl.endpoint.identification.algorithm",
             judge: certificates,
+            problem: "Other nodes may reject the certificate of a controller.",
+            phrases: &[Phrase::new("{subject} {evidence}")],
         },
     },
     Check {
@@ -80,6 +95,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ControllerProperties],
             reference: "sasl.kerberos.service.name",
             judge: principals_of_other_hosts,
+            problem: "Nodes could not log in to a controller whose Kerberos principal is for another host.",
+            phrases: &[Phrase::new("In {subject}, {evidence}")],
         },
     },
 ];

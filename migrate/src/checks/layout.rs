@@ -5,22 +5,31 @@ use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
 
+use super::phrase::{DELETE_ZNODE, Phrase};
 use super::{Check, Facts, Input, Rule, is_copied};
 use crate::convert::{MAX_STRING_BYTES, Outcome, Settings, convert, sync_problems};
 use crate::model::{Effect, UnknownNode};
 use crate::timeline::Step;
+
+const DELETE_ACL: &str = "write the ACL down, and delete it with `zookeeper-shell.sh ZOOKEEPER_CONNECT \
+                          deleteall {subject}`. Create it again when the migration is final";
 
 pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "Q18",
         severity: Severity::Blocker,
         title: "nodes that keep a restarted broker from starting or from becoming the controller",
-        fix: "delete the node",
+        fix: "save the content of the znode, then delete it",
         rule: Rule {
             step: Step::Migrate,
             needs: &[Input::ZooKeeper],
             reference: "KafkaServer, KafkaController",
             judge: startup,
+            problem: "A znode would keep a restarted broker from starting or becoming the controller.",
+            phrases: &[
+                Phrase::for_subject("/cluster/id", "{znode} {evidence}"),
+                Phrase::new("{znode} {evidence}").with_fix(DELETE_ZNODE),
+            ],
         },
     },
     Check {
@@ -34,14 +43,33 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KRaftMigrationZkWriter, handleSnapshot",
             judge: synchronization,
+            problem: "The migration would hang after the copy, and leave the brokers without a controller.",
+            phrases: &[
+                Phrase::ACL_WITH_SLASH.with_fix(DELETE_ACL),
+                Phrase::new("{znode} {evidence}").with_fix(DELETE_ZNODE),
+            ],
         },
     },
     Check {
         id: "C17",
         severity: Severity::Warning,
         title: "nodes that are not part of Kafka's layout in ZooKeeper",
-        fix: "find out who wrote the node, then move or delete it",
-        rule: Rule { step: Step::Migrate, needs: &[Input::ZooKeeper], reference: "ZkData", judge: unknown },
+        fix: "find out who wrote the znode, then move or delete it",
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "ZkData",
+            judge: unknown,
+            problem: "ZooKeeper has znodes that Kafka does not expect, and may not migrate as you intend.",
+            phrases: &[
+                Phrase::ACL_WITH_SLASH.with_fix(DELETE_ACL),
+                Phrase::for_evidence("Kafka ignores *", "{znode} is ignored, and would not be copied"),
+                Phrase::for_evidence("is not *", "{znode} {evidence}"),
+                Phrase::for_evidence("brokers in *", "Because of {znode}, brokers may miss changes")
+                    .with_fix(DELETE_ZNODE),
+                Phrase::new("In {znode}, {evidence}"),
+            ],
+        },
     },
     Check {
         id: "C18",
@@ -53,6 +81,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "MetadataRecordSerde, BatchAccumulator",
             judge: too_large,
+            problem: "The copy would abort at an entry that is too large for the metadata log.",
+            phrases: &[Phrase::new("{znode} {evidence}")],
         },
     },
 ];

@@ -11,6 +11,7 @@ use kr_kafka::properties::{Properties, has_placeholder, login_key};
 use kr_kafka::scram::{Hash, ScramMechanism};
 
 use super::effective::configured_nodes;
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::config::missing_login;
 use crate::config::principal::NodeListener;
@@ -35,6 +36,11 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "JaasContext",
             judge: |facts| facts.with_logins(missing_logins),
+            problem: "Nodes need a proper login for the controller listener to elect a leader and register.",
+            phrases: &[
+                Phrase::for_evidence("has no *", "{subject} {evidence}"),
+                Phrase::new("For {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -47,6 +53,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties, Input::ZooKeeper],
             reference: "KIP-84",
             judge: |facts| facts.with_logins(wrong_passwords),
+            problem: "Brokers reject a node whose SCRAM password is not the one in ZooKeeper.",
+            phrases: &[Phrase::new("In {subject}, the {evidence} does not match")],
         },
     },
 ];

@@ -6,6 +6,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 use kr_wire::metadata_records::MetadataRecord;
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, some};
 use crate::folder::PREPARE_AGAIN;
 use crate::secrets::Mask;
@@ -65,12 +66,17 @@ pub(super) const CHECKS: &[Check] = &[
         id: "O01",
         severity: Severity::Blocker,
         title: "some brokers still run in ZooKeeper mode: finalizing would disconnect them",
-        fix: "restart them in KRaft mode first",
+        fix: "restart these brokers in KRaft mode first",
         rule: Rule {
             step: Step::Finalize,
             needs: &[Input::ZooKeeper, Input::MetadataLog],
             reference: "KAFKA-20960",
             judge: migrating,
+            problem: "Some brokers still run in ZooKeeper mode. Finalizing would disconnect them.",
+            phrases: &[
+                Phrase::for_subject("/brokers/ids", "ZooKeeper still lists the broker ids [{evidence}]"),
+                Phrase::new("{subject} is {evidence}"),
+            ],
         },
     },
     Check {
@@ -83,6 +89,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KAFKA-13270",
             judge: large,
+            problem: "A znode is near or above ZooKeeper's default size limit, so reading it may fail.",
+            phrases: &[Phrase::new("{znode} has {evidence}")],
         },
     },
     Check {
@@ -95,42 +103,59 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "ephemeral nodes outside /brokers/ids and /controller",
             judge: foreign_sessions,
+            problem: "Other programs seem to use ZooKeeper. After the migration, Kafka no longer updates it.",
+            phrases: &[
+                Phrase::for_evidence("of session *", "{znode} belongs to session {1}"),
+                Phrase::new("The server {subject} has {evidence}"),
+            ],
         },
     },
     Check {
         id: "O05",
         severity: Severity::Warning,
         title: "scripts and runbooks that use ZooKeeper",
-        fix: "use the brokers instead: --bootstrap-server",
+        fix: "make these commands connect to the brokers with --bootstrap-server",
         rule: Rule {
             step: Step::Kraft,
             needs: &[Input::Texts],
             reference: "KIP-500, KIP-604",
             judge: old_tools,
+            problem: "Some scripts or runbooks use ZooKeeper, and would stop working.",
+            phrases: &[Phrase::new("{subject} does so in {evidence}")],
         },
     },
     Check {
         id: "O06",
         severity: Severity::Warning,
         title: "alerts and dashboards for metrics that disappear or move to the controllers",
-        fix: "update them before brokers restart in KRaft mode",
+        fix: "update these alerts and dashboards before the brokers restart in KRaft mode",
         rule: Rule {
             step: Step::Kraft,
             needs: &[Input::Texts],
             reference: "Apache Kafka's documentation, monitoring KRaft",
             judge: old_metrics,
+            problem: "Alerts or dashboards use metrics that KRaft brokers do not report.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "*; on controllers only",
+                    "{subject} uses metrics that move to the controllers ({1})",
+                ),
+                Phrase::new("{subject} uses metrics that disappear ({evidence})"),
+            ],
         },
     },
     Check {
         id: "O07",
         severity: Severity::Error,
         title: "versions or brokers changed during the migration",
-        fix: "do not change them until the migration is finished",
+        fix: "do not change versions, or add or remove brokers, until the migration is finished",
         rule: Rule {
             step: Step::Finalize,
             needs: &[Input::MetadataLog],
             reference: "KIP-866",
             judge: changes_during_migration,
+            problem: "Versions or brokers changed during the migration, which puts a rollback at risk.",
+            phrases: &[Phrase::new("{subject} {evidence}")],
         },
     },
     Check {
@@ -138,18 +163,27 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Severity::Information,
         title: "clients will notice: every restart moves leaders, and brokers report changing controller ids",
         fix: "inform the owners of clients about the restarts, and check that no client relies on the controller id",
-        rule: Rule { step: Step::Migrate, needs: &[Input::ZooKeeper], reference: "KIP-590", judge: restarts },
+        rule: Rule {
+            step: Step::Migrate,
+            needs: &[Input::ZooKeeper],
+            reference: "KIP-590",
+            judge: restarts,
+            problem: "Clients will notice that leaders move and that the controller id changes.",
+            phrases: &[Phrase::new("The migration needs {evidence}")],
+        },
     },
     Check {
         id: "O10",
         severity: Severity::Information,
         title: "applications create more than 10,000 partitions in one request, which KRaft rejects",
-        fix: "split the requests",
+        fix: "make these clients create at most 10,000 partitions in one request",
         rule: Rule {
             step: Step::Kraft,
             needs: &[Input::Logs],
             reference: "KAFKA-17870",
             judge: large_requests,
+            problem: "KRaft rejects a request that creates more than 10,000 partitions.",
+            phrases: &[Phrase::new("A request from {subject} asked for {evidence}")],
         },
     },
     Check {
@@ -162,6 +196,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Logs],
             reference: "LoggingFaultHandler",
             judge: faults,
+            problem: "A node has logged a fault that Kafka reports nowhere else.",
+            phrases: &[Phrase::new("{subject} reports: {evidence}")],
         },
     },
     Check {
@@ -174,6 +210,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper, Input::MetadataLog],
             reference: "KRaftMigrationZkWriter",
             judge: lost_changes,
+            problem: "Some changes did not reach ZooKeeper. A rollback would bring back the old state.",
+            phrases: &[Phrase::new("The two sides differ for {subject} ({evidence})")],
         },
     },
     Check {
@@ -186,30 +224,44 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeperOrProperties],
             reference: "kr migrate prepare",
             judge: |facts| facts.outdated.to_vec(),
+            problem: "The migration folder is out of date, so its scripts could install old settings.",
+            phrases: &[
+                Phrase::for_subject("broker *", "The folder has no files for {subject}"),
+                Phrase::for_evidence(
+                    "*: its current data would change *",
+                    "The current data in ZooKeeper would change {2}",
+                ),
+                Phrase::new("{subject} {evidence}"),
+            ],
         },
     },
     Check {
         id: "O14",
         severity: Severity::Error,
         title: "settings that cannot be derived from the inputs",
-        fix: "add them to all generated files of the node, or give the node a file of its own in --properties",
+        fix: "add these settings to all generated files of the node, or give the node a file of its own in \
+              --properties",
         rule: Rule {
             step: Step::Controllers,
             needs: &[Input::Properties],
             reference: "kr migrate prepare",
             judge: |facts| facts.unfinished.to_vec(),
+            problem: "The generated files lack settings that kr cannot derive from your inputs.",
+            phrases: &[Phrase::new("{subject} {evidence}")],
         },
     },
     Check {
         id: "C13",
         severity: Severity::Warning,
         title: "configurations that ZooKeeper cannot store: dual write stops at them",
-        fix: "delete them, and create them again when the migration is finished",
+        fix: "delete these configs, and create them again when the migration is finished",
         rule: Rule {
             step: Step::Finalize,
             needs: &[Input::MetadataLog],
             reference: "KRaftMigrationZkWriter, handleConfigsSnapshot",
             judge: only_kraft,
+            problem: "ZooKeeper cannot store some new configs, so the controllers stop updating it.",
+            phrases: &[Phrase::new("The config of {subject} sets {evidence}")],
         },
     },
 ];

@@ -6,6 +6,7 @@ use kr_client::options::jaas;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{has_placeholder, keys};
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::effective::{DynamicConfig, encoder_secrets};
 use crate::config::principal::DEFAULT_BUILDER;
@@ -73,6 +74,8 @@ pub(super) const CHECKS: &[Check] = &[Check {
         needs: &[Input::ZooKeeperOrProperties],
         reference: "KIP-866",
         judge: unknown_classes,
+        problem: "Some plugins are not part of Apache Kafka, so kr cannot tell if they work in KRaft.",
+        phrases: &[Phrase::new("The class {subject} is named in {evidence}")],
     },
 }];
 

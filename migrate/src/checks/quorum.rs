@@ -3,6 +3,7 @@
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Mark, Rule, time};
 use crate::model::{Controller, MIGRATION};
 use crate::source::log_facts::{LogFacts, Migration};
@@ -32,18 +33,30 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KAFKA-19988",
             judge: dash,
+            problem: "The cluster id starts with a dash, so kafka-storage can mistake it for an option.",
+            phrases: &[Phrase::for_evidence("*", "The id is {1}")
+                .with_fix("write --cluster-id={1}, with the equals sign, when you format the controllers")],
         },
     },
     Check {
         id: "Q06",
         severity: Severity::Blocker,
         title: "the controllers started without zookeeper.metadata.migration.enable",
-        fix: "stop them, delete their directories, format them again, and start them with the flag",
+        fix: "stop the controllers, delete their directories, format them again, and start them with \
+              zookeeper.metadata.migration.enable=true",
         rule: Rule {
             step: Step::Controllers,
             needs: &[Input::MetadataLog],
             reference: "ZkMigrationState NONE is final",
             judge: started_without_flag,
+            problem: "The controllers first started outside migration mode, so they will never migrate.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "its migration state is *",
+                    "The migration state in their metadata log is {1}",
+                ),
+                Phrase::new("Their metadata log contains no migration state"),
+            ],
         },
     },
     Check {
@@ -56,6 +69,9 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KRaftMigrationDriver, BECOME_CONTROLLER",
             judge: leftover,
+            problem: "ZooKeeper records a migration. New controllers would skip the copy and erase the \
+                      metadata.",
+            phrases: &[Phrase::new("{znode} is at {evidence}")],
         },
     },
     Check {
@@ -68,6 +84,11 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KAFKA-19480",
             judge: unreadable_migration,
+            problem: "The controllers could not read the state of the migration, and would not begin.",
+            phrases: &[Phrase::new("{znode} {evidence}").with_fix(
+                "while no KRaft controller is running, run `zookeeper-shell.sh ZOOKEEPER_CONNECT \
+                     deleteall {subject}`",
+            )],
         },
     },
     Check {
@@ -80,6 +101,15 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KafkaZkClient, tryRegisterKRaftControllerAsActiveController",
             judge: persistent_controller,
+            problem: "No broker can become the controller while the znode /controller is taken.",
+            phrases: &[
+                Phrase::for_evidence("KRaft controller *", "/controller names {evidence}"),
+                Phrase::for_evidence(
+                    "broker *, but *",
+                    "/controller names broker {1}, but belongs to no session",
+                ),
+                Phrase::new("/controller {evidence}"),
+            ],
         },
     },
     Check {
@@ -92,6 +122,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KafkaZkClient, tryRegisterKRaftControllerAsActiveController",
             judge: no_controller,
+            problem: "ZooKeeper lacks a controller or its epoch. KRaft needs a working cluster to take over.",
+            phrases: &[Phrase::new("{znode} {evidence}")],
         },
     },
     Check {
@@ -104,6 +136,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "/isr_change_notification, /config/changes, /kafka-acl-changes",
             judge: notifications,
+            problem: "Notifications are piling up in ZooKeeper, so a broker may be stuck.",
+            phrases: &[Phrase::for_evidence("* nodes", "{znode} holds {1} of them")],
         },
     },
     Check {
@@ -116,6 +150,10 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "/migration",
             judge: progress,
+            problem: "ZooKeeper records the progress of a migration.",
+            phrases: &[
+                Phrase::new("The last entry is from {evidence}").with_fix("you do not need to do anything")
+            ],
         },
     },
     Check {
@@ -128,6 +166,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "KAFKA-20488",
             judge: epochs,
+            problem: "A rollback would take partitions offline, because the controller epoch is too low.",
+            phrases: &[Phrase::new("The controller epoch is {evidence}")],
         },
     },
 ];
@@ -251,7 +291,7 @@ fn no_controller(facts: &Facts<'_>) -> Vec<Symptom> {
         Some(Err(unreadable)) => &unreadable.why,
         Some(Ok(_)) => return found,
     };
-    let fix = "set the node to the highest controller_epoch in the states of the partitions, then delete /controller";
+    let fix = "set /controller_epoch to the highest controller_epoch in the partition states, then delete /controller";
     found.push(Symptom::of(EPOCH, why).with_fix(fix));
     found
 }

@@ -10,6 +10,7 @@ use kr_kafka::java;
 use kr_kafka::listener::split_name;
 use kr_maps::CollectMap;
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, is_copied};
 use crate::model::{BrokerNode, Read};
 use crate::timeline::Step;
@@ -24,6 +25,11 @@ pub(super) const CHECKS: &[Check] = &[Check {
         needs: &[Input::ZooKeeper],
         reference: "KRaftMigrationDriver, WAIT_FOR_BROKERS; KafkaServer, createBrokerInfo",
         judge: registrations,
+        problem: "A broker's registration is stale or damaged. It can block the copy or a restart.",
+        phrases: &[Phrase::new("{znode} {evidence}").with_fix(
+            "delete it with `zookeeper-shell.sh ZOOKEEPER_CONNECT delete {subject}`; a running \
+                     broker registers again when it restarts",
+        )],
     },
 }];
 

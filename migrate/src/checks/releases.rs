@@ -8,6 +8,7 @@ use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 use kr_maps::CollectMap;
 
+use super::phrase::Phrase;
 use super::software::FIRST_LINE;
 use super::{Check, Facts, Input, Rule, some};
 use crate::bugs;
@@ -26,40 +27,81 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Severity::Blocker,
         title: "nodes run a release that does not support the migration, or not reliably",
         fix: "upgrade all nodes to 3.9.2 or a newer 3.9",
-        rule: Rule { step: Step::Prepare, needs: &[Input::Release], reference: "KIP-866", judge: old },
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Release],
+            reference: "KIP-866",
+            judge: old,
+            problem: "The migration needs Kafka 3.9, preferably 3.9.2 or a later patch release.",
+            phrases: &[
+                Phrase::for_subject("all nodes", "All nodes {evidence}"),
+                Phrase::for_subject("nodes of *", "The {subject} {evidence}"),
+                Phrase::for_evidence("run *", "According to {subject}, the nodes {evidence}"),
+                Phrase::new("{subject} {evidence}"),
+            ],
+        },
     },
     Check {
         id: "V05",
         severity: Severity::Warning,
         title: "known bugs of this release affect the migration",
-        fix: "upgrade to the release with the fix",
+        fix: "upgrade all nodes to 3.9.2 or a newer 3.9",
         rule: Rule {
             step: Step::Prepare,
             needs: &[Input::PatchRelease],
             reference: "Apache Kafka's tracker",
             judge: known_bugs,
+            problem: "This release of Kafka has known bugs that can disturb the migration.",
+            phrases: &[Phrase::for_evidence(
+                "*; * has this bug, * does not",
+                "In {2}, {1} ({subject}, fixed in {3})",
+            )],
         },
     },
     Check {
         id: "V06",
         severity: Severity::Error,
         title: "nodes run different releases",
-        fix: "finish the upgrade",
-        rule: Rule { step: Step::Prepare, needs: &[Input::Release], reference: "KIP-866", judge: mixed },
+        fix: "finish the upgrade, so that all nodes run the same release",
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::Release],
+            reference: "KIP-866",
+            judge: mixed,
+            problem: "The nodes run different releases. A migration during an upgrade is not safe.",
+            phrases: &[Phrase::new("The releases are {evidence}")],
+        },
     },
     Check {
         id: "V08",
         severity: Severity::Warning,
         title: "clients use API versions that Kafka 4.0 does not support",
         fix: "upgrade these clients before you upgrade to 4.0",
-        rule: Rule { step: Step::Later, needs: &[Input::Logs], reference: "KIP-896", judge: deprecated },
+        rule: Rule {
+            step: Step::Later,
+            needs: &[Input::Logs],
+            reference: "KIP-896",
+            judge: deprecated,
+            problem: "Some clients use API versions that Kafka 4.0 rejects.",
+            phrases: &[Phrase::for_evidence(
+                "* requests",
+                "The logs show {1} of these requests from {subject}",
+            )],
+        },
     },
     Check {
         id: "V10",
         severity: Severity::Information,
         title: "Java is older than 17, which Kafka 4.0 requires",
         fix: "upgrade Java before you upgrade to 4.0",
-        rule: Rule { step: Step::Later, needs: &[Input::Logs], reference: "KIP-1013", judge: java },
+        rule: Rule {
+            step: Step::Later,
+            needs: &[Input::Logs],
+            reference: "KIP-1013",
+            judge: java,
+            problem: "Kafka 4.0 needs Java 17. The migration itself does not.",
+            phrases: &[Phrase::new("{subject} shows {evidence}")],
+        },
     },
 ];
 

@@ -8,6 +8,7 @@ use kr_kafka::properties::Properties;
 use kr_maps::CollectMap;
 
 use super::effective::configured_nodes;
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::config::effective::{DynamicConfig, broker_id};
 use crate::model::Assignment;
@@ -21,7 +22,20 @@ pub(super) const CHECKS: &[Check] = &[Check {
     severity: Severity::Warning,
     title: "topics that are offline or reject writes while a broker restarts",
     fix: "add replicas or lower min.insync.replicas, or tell the owners of these topics",
-    rule: Rule { step: Step::Migrate, needs: &[Input::ZooKeeper], reference: MIN_ISR, judge: stopped_topics },
+    rule: Rule {
+        step: Step::Migrate,
+        needs: &[Input::ZooKeeper],
+        reference: MIN_ISR,
+        judge: stopped_topics,
+        problem: "Some topics would be unavailable to producers while a broker restarts.",
+        phrases: &[
+            Phrase::for_evidence("1 replica: *", "Topic {name} has only one replica, and would be offline"),
+            Phrase::for_evidence(
+                "*: rejects *",
+                "Topic {name} has {1}, and would reject writes with acks=all",
+            ),
+        ],
+    },
 }];
 
 fn stopped_topics(facts: &Facts<'_>) -> Vec<Symptom> {

@@ -6,6 +6,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 
 use super::effective::{ConfiguredNode, configured_nodes};
+use super::phrase::Phrase;
 use super::properties::{differing, migrating_controllers, resolved};
 use super::{Check, Facts, Input, Rule, is_copied, some};
 use crate::config::principal::{ANONYMOUS, NodeClient, NodeListener, Principal};
@@ -34,6 +35,16 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "StandardAuthorizer",
             judge: |facts| facts.with_logins(on_controllers),
+            problem: "Nodes need rights on the controllers, or they cannot elect a leader or register.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "its principal is unknown: *",
+                    "The principal of {subject} is unknown: {1}",
+                ),
+                Phrase::for_evidence("*: not *", "On {subject}, {1} is not {2}"),
+                Phrase::for_evidence("*: may not *", "On {subject}, {1} may not {2}"),
+                Phrase::new("On {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -46,6 +57,15 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "AclAuthorizer",
             judge: |facts| facts.with_logins(on_brokers),
+            problem: "The controllers need rights on the brokers, or the brokers reject their updates.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "its principal is unknown: *",
+                    "The principal of {subject} is unknown: {1}",
+                ),
+                Phrase::for_evidence("*: not *", "On {subject}, {1} is not {2}"),
+                Phrase::new("On {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -58,6 +78,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "StandardAuthorizer",
             judge: |facts| facts.with_logins(different_rights),
+            problem: "The nodes grant different rights, so a request may pass on one and fail on another.",
+            phrases: &[Phrase::new("{subject} is {evidence}")],
         },
     },
     Check {
@@ -65,7 +87,14 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Warning,
         title: "anonymous clients gain rights: brokers forward their changes of topics and ACLs to the controllers",
         fix: "use mTLS or SASL on the controller listener, or let only nodes reach listeners without authentication",
-        rule: Rule { step: Controllers, needs: NEEDS, reference: "KIP-590", judge: anonymous_super_user },
+        rule: Rule {
+            step: Controllers,
+            needs: NEEDS,
+            reference: "KIP-590",
+            judge: anonymous_super_user,
+            problem: "Anonymous clients could change topics and ACLs, because the controllers trust them.",
+            phrases: &[Phrase::new("{evidence}")],
+        },
     },
 ];
 

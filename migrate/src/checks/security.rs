@@ -2,6 +2,7 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, some};
 use crate::timeline::Step;
 use crate::tree::Node;
@@ -15,8 +16,18 @@ pub(super) const CHECKS: &[Check] = &[Check {
     id: "S04",
     severity: Severity::Warning,
     title: "some nodes are secured and others open, or everyone can read credentials",
-    fix: "run the ZooKeeper security tool with --enable.path.check",
-    rule: Rule { step: Step::Prepare, needs: &[Input::ZooKeeper], reference: "KAFKA-19480", judge: mixed },
+    fix: "run zookeeper-security-migration.sh with --zookeeper.acl secure and --enable.path.check",
+    rule: Rule {
+        step: Step::Prepare,
+        needs: &[Input::ZooKeeper],
+        reference: "KAFKA-19480",
+        judge: mixed,
+        problem: "ZooKeeper is only partly secured.",
+        phrases: &[
+            Phrase::for_evidence("open, *", "Everyone can change {subject}"),
+            Phrase::new("Everyone can read the credentials in {subject}"),
+        ],
+    },
 }];
 
 /// Reports, in a tree with secured znodes, those that everyone can change and credentials that everyone can read.

@@ -7,6 +7,7 @@ use kr_kafka::properties::{Properties, keys};
 use kr_kafka::release::Release;
 use kr_kafka::secrets::is_password_config;
 
+use super::phrase::Phrase;
 use super::properties::resolved;
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, releases, some};
@@ -52,6 +53,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "KAFKA-18001, KAFKA-18028, KAFKA-19719",
             judge: dynamic_quorum,
+            problem: "A dynamic quorum does not work reliably with these versions.",
+            phrases: &[Phrase::new("{subject} sets {evidence}")],
         },
     },
     Check {
@@ -64,21 +67,37 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "KAFKA-15450, KAFKA-15922, KAFKA-16606",
             judge: several_directories,
+            problem: "Brokers with several log directories cannot migrate with this protocol version.",
+            phrases: &[Phrase::new("{subject} has {evidence}")],
         },
     },
     Check {
         id: "B16",
         severity: Warning,
         title: "a custom principal builder",
-        fix: "check that it implements KafkaPrincipalSerde, because brokers forward requests with it",
-        rule: Rule { step: Controllers, needs: NEEDS, reference: "KIP-590", judge: principal_builder },
+        fix: "check that the class implements KafkaPrincipalSerde",
+        rule: Rule {
+            step: Controllers,
+            needs: NEEDS,
+            reference: "KIP-590",
+            judge: principal_builder,
+            problem: "A custom principal builder may keep brokers from forwarding admin requests.",
+            phrases: &[Phrase::new("{subject} sets {evidence}")],
+        },
     },
     Check {
         id: "B17",
         severity: Warning,
         title: "a quota callback, which KRaft before 4.0 does not inform about cluster changes",
-        fix: "check that it works without updateClusterMetadata",
-        rule: Rule { step: Kraft, needs: NEEDS, reference: "KAFKA-18225", judge: quota_callback },
+        fix: "check that the class works without calls of updateClusterMetadata",
+        rule: Rule {
+            step: Kraft,
+            needs: NEEDS,
+            reference: "KAFKA-18225",
+            judge: quota_callback,
+            problem: "Before Kafka 4.0, KRaft does not tell a quota callback about changes of the cluster.",
+            phrases: &[Phrase::new("{subject} sets {evidence}")],
+        },
     },
     Check {
         id: "B21",
@@ -90,6 +109,11 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ControllerProperties],
             reference: "KAFKA-18281, KAFKA-20380",
             judge: advertised,
+            problem: "A controller may not start or be reachable, because of its advertised.listeners.",
+            phrases: &[
+                Phrase::for_evidence("no *", "{subject} has {evidence}"),
+                Phrase::new("In {subject}, {evidence}"),
+            ],
         },
     },
     Check {
@@ -97,7 +121,14 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Warning,
         title: "settings that Kafka does not know",
         fix: "correct the name, or ignore this if it belongs to a plugin",
-        rule: Rule { step: Prepare, needs: NEEDS, reference: "KafkaConfig", judge: unknown },
+        rule: Rule {
+            step: Prepare,
+            needs: NEEDS,
+            reference: "KafkaConfig",
+            judge: unknown,
+            problem: "Kafka does not know some settings, and ignores them.",
+            phrases: &[Phrase::new("{subject} sets {evidence}")],
+        },
     },
     Check {
         id: "B31",
@@ -109,6 +140,8 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "SocketServer, KafkaServer",
             judge: same_addresses,
+            problem: "Two nodes use the same address, so one of them would not start.",
+            phrases: &[Phrase::new("{evidence}")],
         },
     },
     Check {
@@ -116,14 +149,31 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Warning,
         title: "placeholders that are not resolved",
         fix: "check these values yourself, or run the check where the files of the config providers can be read",
-        rule: Rule { step: Prepare, needs: NEEDS, reference: "KIP-421", judge: placeholders },
+        rule: Rule {
+            step: Prepare,
+            needs: NEEDS,
+            reference: "KIP-421",
+            judge: placeholders,
+            problem: "Some settings contain placeholders that could not be resolved.",
+            phrases: &[
+                Phrase::for_evidence("not checked: *", "In {subject}, kr could not check {1}"),
+                Phrase::new("In {subject}, {evidence}"),
+            ],
+        },
     },
     Check {
         id: "O08",
         severity: Warning,
         title: "the session timeout of brokers gets shorter in KRaft",
         fix: "set broker.session.timeout.ms on the controllers, or shorten garbage collection pauses",
-        rule: Rule { step: Kraft, needs: NEEDS, reference: "KAFKA-15019", judge: short_session },
+        rule: Rule {
+            step: Kraft,
+            needs: NEEDS,
+            reference: "KAFKA-15019",
+            judge: short_session,
+            problem: "KRaft would fence a broker after a shorter pause than ZooKeeper allows now.",
+            phrases: &[Phrase::for_evidence("*, *", "{subject} sets {1}, but {2}")],
+        },
     },
 ];
 

@@ -7,6 +7,7 @@ use kr_kafka::configs;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::java;
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::timeline::Step;
 
@@ -20,12 +21,15 @@ pub(super) const CHECKS: &[Check] = &[
         id: "T16",
         severity: Severity::Warning,
         title: "unknown configuration keys of topics: the next change of the topic is rejected",
-        fix: "remove them",
+        fix: "remove these configs from the topics",
         rule: Rule {
             step: Step::Later,
             needs: &[Input::ZooKeeper],
             reference: "ControllerConfigurationValidator",
             judge: unknown_keys,
+            problem: "A topic has a config that KRaft does not know. Its next config change would fail.",
+            phrases: &[Phrase::for_evidence("* is unknown", "Topic {name} sets {1}")
+                .with_fix("remove the config with `kr topic config unset -b BROKER {subject} {1}`")],
         },
     },
     Check {
@@ -33,7 +37,15 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Severity::Warning,
         title: "segment.bytes below 1 MiB, which Kafka 4.0 rejects",
         fix: "increase it before you upgrade to 4.0",
-        rule: Rule { step: Step::Later, needs: &[Input::ZooKeeper], reference: "KIP-1030", judge: segments },
+        rule: Rule {
+            step: Step::Later,
+            needs: &[Input::ZooKeeper],
+            reference: "KIP-1030",
+            judge: segments,
+            problem: "Kafka 4.0 rejects segments smaller than 1 MiB.",
+            phrases: &[Phrase::new("Topic {name} sets {evidence}")
+                .with_fix("run `kr topic config set -b BROKER {subject} segment.bytes=1048576`")],
+        },
     },
     Check {
         id: "T20",
@@ -45,6 +57,11 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeper],
             reference: "LogConfig, ThrottledReplicaListValidator",
             judge: bad_values,
+            problem: "A topic's config can keep its brokers from starting again.",
+            phrases: &[
+                Phrase::for_evidence("*, which is not *", "Topic {name} sets {evidence}"),
+                Phrase::new("Topic {name} has a config that brokers can reject: {evidence}"),
+            ],
         },
     },
 ];

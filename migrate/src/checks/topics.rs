@@ -7,6 +7,7 @@ use kr_kafka::topic_name;
 use kr_text::count::counted;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, is_copied, registered, some};
 use crate::convert::MAX_STRING_BYTES;
 use crate::model::{Assignment, Model, Topic};
@@ -17,27 +18,57 @@ const NEEDS: &[Input] = &[Input::ZooKeeper];
 use Severity::{Blocker, Error, Information, Warning};
 use Step::{Controllers, Migrate, Prepare};
 
+const FINISH_REASSIGNMENT: &str = "let it finish with `kr wait -b BROKER --for reassign=done`, or cancel it";
+const RESTORE_ISR: &str =
+    "find the cause with `kr explain -b BROKER {subject}`, and bring its replicas back in sync";
+
 pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "T01",
         severity: Blocker,
         title: "topics without a topic id: the migration never starts",
-        fix: "set inter.broker.protocol.version to 2.8 or higher, then move the controller once",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "ZkTopicMigrationClient", judge: no_id },
+        fix: "set inter.broker.protocol.version to 2.8 or higher, then restart the broker that is the \
+              controller",
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "ZkTopicMigrationClient",
+            judge: no_id,
+            problem: "The migration would never start, because every topic needs a topic id.",
+            phrases: &[Phrase::new("Topic {name} has no id")],
+        },
     },
     Check {
         id: "T02",
         severity: Blocker,
         title: "topics with the same topic id: KRaft merges them",
-        fix: "recreate all but one",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "ReplicationControlManager", judge: same_id },
+        fix: "keep one of these topics; save the records of the others, then delete and recreate them",
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "ReplicationControlManager",
+            judge: same_id,
+            problem: "Several topics have the same id, so KRaft would merge them.",
+            phrases: &[Phrase::for_evidence("all have id *", "The topics {subject} have the id {1}")],
+        },
     },
     Check {
         id: "T03",
         severity: Blocker,
         title: "malformed or reserved topic ids",
-        fix: "remove the field from the node, then as for T01",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "Uuid", judge: bad_id },
+        fix: "remove \"topic_id\" from the topic's znode in /brokers/topics, then restart the broker that is \
+              the controller",
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "Uuid",
+            judge: bad_id,
+            problem: "KRaft cannot use a topic whose id is malformed or reserved.",
+            phrases: &[
+                Phrase::for_evidence("id * is reserved", "Topic {name} has the reserved id {1}"),
+                Phrase::new("Topic {name} {evidence}"),
+            ],
+        },
     },
     Check {
         id: "T04",
@@ -49,14 +80,24 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "KRaftMigrationDriver, WAIT_FOR_BROKERS",
             judge: absent_brokers,
+            problem: "A broker with replicas is not running. The migration would wait for it forever.",
+            phrases: &[Phrase::new("{subject} has replicas of {evidence}")
+                .with_fix("start broker {id}, or move its replicas to other brokers if it is gone for good")],
         },
     },
     Check {
         id: "T05",
         severity: Warning,
         title: "topics marked for deletion: they are skipped, and their logs become stray logs",
-        fix: "wait until they are deleted",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "KAFKA-15605, KAFKA-15793", judge: deletions },
+        fix: "wait until the brokers have deleted these topics",
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "KAFKA-15605, KAFKA-15793",
+            judge: deletions,
+            problem: "Topics that are being deleted are not copied, and their logs would stay on disk.",
+            phrases: &[Phrase::new("Topic {name} is marked for deletion")],
+        },
     },
     Check {
         id: "T06",
@@ -68,6 +109,21 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "KAFKA-16120, KAFKA-16121",
             judge: reassignments,
+            problem: "A reassignment is running. It may not finish during the migration.",
+            phrases: &[
+                Phrase::for_evidence("exists", "A request is waiting in {znode}")
+                    .with_fix(FINISH_REASSIGNMENT),
+                Phrase::for_evidence(
+                    "adds [*], removes []",
+                    "Partition {subject} is adding the replicas [{1}]",
+                )
+                .with_fix(FINISH_REASSIGNMENT),
+                Phrase::for_evidence(
+                    "adds *, removes *",
+                    "Partition {subject} is adding the replicas {1} and removing {2}",
+                )
+                .with_fix(FINISH_REASSIGNMENT),
+            ],
         },
     },
     Check {
@@ -80,44 +136,91 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "/admin/preferred_replica_election",
             judge: elections,
+            problem: "An election of preferred leaders is pending. KRaft would not carry it out.",
+            phrases: &[Phrase::new("The request is in {znode}").with_fix(
+                "wait until it finishes, or run `zookeeper-shell.sh ZOOKEEPER_CONNECT delete {subject}`",
+            )],
         },
     },
     Check {
         id: "T08",
         severity: Error,
         title: "partitions are offline or under-replicated",
-        fix: "repair them first",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "KIP-866", judge: unhealthy },
+        fix: "bring all replicas back in sync before you migrate; `kr doctor` shows the causes",
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "KIP-866",
+            judge: unhealthy,
+            problem: "Some partitions are unhealthy. Restarting the brokers could cause a longer outage.",
+            phrases: &[
+                Phrase::for_evidence("no leader*", "Partition {subject} has no leader").with_fix(RESTORE_ISR),
+                Phrase::for_evidence(
+                    "* in sync, min.insync.replicas is *",
+                    "Partition {subject} has an ISR of {1}, but min.insync.replicas is {2}",
+                )
+                .with_fix(RESTORE_ISR),
+                Phrase::new("Partition {subject} has {evidence}").with_fix(RESTORE_ISR),
+            ],
+        },
     },
     Check {
         id: "T09",
         severity: Error,
         title: "partitions without a state: the migration would guess their leader and ISR",
-        fix: "find the cause; restore the node or recreate the topic",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "ZkTopicMigrationClient", judge: no_state },
+        fix: "restore the partition's state znode from a backup of ZooKeeper, or recreate the topic",
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "ZkTopicMigrationClient",
+            judge: no_state,
+            problem: "The migration would have to guess a partition's leader and ISR, which can lose \
+                      records.",
+            phrases: &[
+                Phrase::for_evidence("it has no state", "Partition {subject} has no state in ZooKeeper"),
+                Phrase::new("The state of partition {subject} is not JSON"),
+            ],
+        },
     },
     Check {
         id: "T10",
         severity: Blocker,
         title: "unreadable topics or partition states, or invalid replica lists",
-        fix: "repair the node",
+        fix: "correct the znode below /brokers/topics with zookeeper-shell.sh, or restore it from a backup",
         rule: Rule {
             step: Migrate,
             needs: NEEDS,
             reference: "TopicZNode, TopicPartitionStateZNode",
             judge: unreadable,
+            problem: "The metadata of a topic is damaged, and cannot be copied correctly.",
+            phrases: &[
+                Phrase::for_subject("/*", "{znode} {evidence}"),
+                Phrase::new("Partition {subject} {evidence}"),
+            ],
         },
     },
     Check {
         id: "T11",
         severity: Error,
         title: "leaders or in-sync replicas that are not replicas, or gaps in the partition numbers",
-        fix: "repair the node",
+        fix: "correct the znode below /brokers/topics with zookeeper-shell.sh, or restore it from a backup",
         rule: Rule {
             step: Migrate,
             needs: NEEDS,
             reference: "TopicPartitionStateZNode",
             judge: inconsistent,
+            problem: "The metadata of a topic contradicts itself, and would be copied as it is.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "leader * is not in *",
+                    "Partition {subject} has the leader {1}, but the replicas {2}",
+                ),
+                Phrase::for_evidence(
+                    "in-sync * is not in *",
+                    "Partition {subject} has the ISR {1}, but the replicas {2}",
+                ),
+                Phrase::new("Topic {name} has {evidence}"),
+            ],
         },
     },
     Check {
@@ -125,21 +228,52 @@ pub(super) const CHECKS: &[Check] = &[
         severity: Warning,
         title: "a leader is recovering from an unclean election",
         fix: "wait until it has recovered",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "KIP-704", judge: recovering },
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "KIP-704",
+            judge: recovering,
+            problem: "A partition is not stable yet after an unclean election.",
+            phrases: &[Phrase::new("The leader of {subject} is still recovering")],
+        },
     },
     Check {
         id: "T13",
         severity: Blocker,
         title: "topic names that KRaft rejects or that collide in metrics",
         fix: "recreate the topic under another name",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "Topic", judge: names },
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "Topic",
+            judge: names,
+            problem: "Some topic names are not allowed in KRaft, or collide in metrics.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "differ only *",
+                    "The names {subject} differ only in dots and underscores",
+                ),
+                Phrase::for_evidence("is the name *", "Topic {name} has the name of the metadata log"),
+                Phrase::new("Topic {name} has an invalid name ({evidence})"),
+            ],
+        },
     },
     Check {
         id: "T14",
         severity: Warning,
         title: "configurations of topics that do not exist: they are deleted",
-        fix: "check that no one needs them",
-        rule: Rule { step: Migrate, needs: NEEDS, reference: "KAFKA-16206", judge: orphans },
+        fix: "save these configs if you still need them; they are below /config/topics",
+        rule: Rule {
+            step: Migrate,
+            needs: NEEDS,
+            reference: "KAFKA-16206",
+            judge: orphans,
+            problem: "The migration would delete the configs of topics that no longer exist.",
+            phrases: &[Phrase::for_subject(
+                "/config/topics/*",
+                "Topic \"{1}\" is gone, but its config is still in ZooKeeper",
+            )],
+        },
     },
     Check {
         id: "T15",
@@ -151,21 +285,43 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "ConfigEntityZNode, MessageDataGenerator",
             judge: values,
+            problem: "The copy would abort at a config that is unreadable or too long.",
+            phrases: &[
+                Phrase::for_evidence("* has * bytes", "In {znode}, {evidence}"),
+                Phrase::new("{znode} {evidence}"),
+            ],
         },
     },
     Check {
         id: "T18",
         severity: Warning,
         title: "partitions with a state but without an assignment: they are not copied",
-        fix: "delete the nodes",
-        rule: Rule { step: Prepare, needs: NEEDS, reference: "KRaftMigrationZkWriter", judge: outside },
+        fix: "delete the znodes of these partitions below /brokers/topics",
+        rule: Rule {
+            step: Prepare,
+            needs: NEEDS,
+            reference: "KRaftMigrationZkWriter",
+            judge: outside,
+            problem: "Partitions that have a state but no replicas would not be copied.",
+            phrases: &[Phrase::for_evidence(
+                "partitions *",
+                "Topic {name} has such a state for the partition numbers [{1}]",
+            )],
+        },
     },
     Check {
         id: "T19",
         severity: Information,
         title: "amount of metadata to copy",
         fix: "nothing to do",
-        rule: Rule { step: Controllers, needs: NEEDS, reference: "KRaftMigrationDriver", judge: numbers },
+        rule: Rule {
+            step: Controllers,
+            needs: NEEDS,
+            reference: "KRaftMigrationDriver",
+            judge: numbers,
+            problem: "The time for the copy depends on the amount of metadata.",
+            phrases: &[Phrase::new("ZooKeeper holds {evidence}").with_fix("you do not need to do anything")],
+        },
     },
 ];
 

@@ -7,6 +7,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
+use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, releases, some};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::LogFacts;
@@ -31,6 +32,17 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ZooKeeperOrProperties],
             reference: "KAFKA-14448, KAFKA-17457",
             judge: protocol,
+            problem: "All brokers need the same protocol version, and one that allows the migration.",
+            phrases: &[
+                Phrase::for_evidence(
+                    "inter.broker.protocol.version=*: *",
+                    "inter.broker.protocol.version is {1} on {subject}: {2}",
+                ),
+                Phrase::for_subject("/brokers/ids/*", "Broker {1} uses a protocol version below 2.7"),
+                Phrase::for_subject("/feature", "The controller uses a protocol version below 3.3"),
+                Phrase::for_subject("--metadata-version", "Version {evidence}"),
+                Phrase::new("{subject} is {evidence}"),
+            ],
         },
     },
     Check {
@@ -43,30 +55,41 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::MetadataLogOrControllers],
             reference: "KAFKA-20117",
             judge: level,
+            problem: "The controllers were formatted for another version than the migration needs.",
+            phrases: &[Phrase::new("Their metadata.version is {evidence}")],
         },
     },
     Check {
         id: "V04",
         severity: Severity::Blocker,
         title: "the metadata.version of the controllers does not support transactions",
-        fix: "use 3.6-IV1 or newer, so that the copy is atomic",
+        fix: "format the controllers again with --release-version 3.6-IV1 or newer",
         rule: Rule {
             step: Step::Controllers,
             needs: &[Input::MetadataLogOrControllers],
             reference: "KAFKA-17457",
             judge: transactions,
+            problem: "The controllers could not undo a copy of the metadata that is interrupted.",
+            phrases: &[Phrase::new("Their metadata.version is {evidence}, which has no transactions")],
         },
     },
     Check {
         id: "V09",
         severity: Severity::Warning,
         title: "message.format.version is set",
-        fix: "remove it; it has no effect since 3.0 and does not exist in 4.0",
+        fix: "remove the setting before you upgrade to Kafka 4.0",
         rule: Rule {
             step: Step::Later,
             needs: &[Input::ZooKeeperOrProperties],
             reference: "KIP-724",
             judge: message_format,
+            problem: "An old message format setting has no effect, and Kafka 4.0 no longer has it.",
+            phrases: &[
+                Phrase::for_evidence("log.*", "{subject} sets {evidence}"),
+                Phrase::new("Topic {name} sets {evidence}").with_fix(
+                    "remove it with `kr topic config unset -b BROKER {subject} message.format.version`",
+                ),
+            ],
         },
     },
 ];

@@ -2,6 +2,7 @@
 //!
 //! Cases are tables: of trees ([`trees`]), of nodes' files ([`files`]) and of everything else ([`others`]).
 
+mod descriptions;
 mod files;
 mod images;
 mod others;
