@@ -86,7 +86,7 @@ pub struct GlobalArgs {
     #[arg(long = "utc", global = true)]
     pub utc: bool,
 
-    /// Log requests and responses to stderr; -vv logs more
+    /// Show the details of a verdict, or else log requests; -vv always logs them
     #[arg(short = 'v', long = "verbose", global = true, action = ArgAction::Count)]
     pub verbose: u8,
 

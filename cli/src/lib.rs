@@ -189,7 +189,7 @@ fn run_in_new_runtime(
         .new_runtime()
         .map_err(|error| CliError::internal("cannot start the runtime").caused_by(error))?;
 
-    let subscriber = tracing::subscriber::set_default(listener(context.global.verbose));
+    let subscriber = tracing::subscriber::set_default(listener(log_verbosity(matches, context)));
     let outcome = runtime.block_on(async {
         commands::dev::warn_of_unused_options(&args::innermost(matches).0, context);
         if let Some(interval) = watch_option::interval(matches) {
@@ -226,6 +226,28 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
         // There is nowhere left to report a failure of this stream.
         let _ = context.io.print(document).and_then(|()| context.io.flush());
     }
+}
+
+/// Commands whose usual view is an answer. Their subcommands count too.
+const COMMANDS_WITH_ANSWER: [&str; 10] = [
+    "doctor",
+    "explain",
+    "migrate check",
+    "migrate dry-run",
+    "migrate gate",
+    "migrate plan",
+    "migrate prepare",
+    "migrate rollback plan",
+    "migrate status",
+    "migrate verify",
+];
+
+/// Returns the number of `-v` that apply to the log. An answer takes the first for its details, which a log would bury.
+fn log_verbosity(matches: &ArgMatches, context: &Context) -> u8 {
+    let (path, _) = args::innermost(matches);
+    let has_answer =
+        context.wants_answer() && COMMANDS_WITH_ANSWER.iter().any(|command| path.starts_with(command));
+    if has_answer { context.global.verbose.saturating_sub(1) } else { context.global.verbose }
 }
 
 /// Logs requests and responses to stderr with `-v`, and more details with `-vv`. Without them, only errors are logged.

@@ -12,6 +12,7 @@ use kr_wire::ids::{NodeId, PartitionId};
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::output::diagnosis::{DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry};
 use crate::output::rows::cause::{self, CauseRow};
 
 declare!("explain", selects: Cluster, needs: [Quorum, Records], rights: []);
@@ -72,7 +73,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     forget_expected_denials(&client, context);
 
     let scope = Scope::of(args.name.as_deref(), &facts);
-    let causes = scope.causes(facts, context);
+    let (causes, ignored) = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
     if let Scope::UnknownName(name) = scope {
         let message = format!("no partition, topic, group or node \"{name}\" was found");
@@ -82,22 +83,38 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
             );
         }
         context.warn(&format!("warning: {message}, but the lists may be incomplete"));
-    } else if causes.is_empty() && !failures.is_empty() && context.view.format.is_for_people() {
-        context.io.print_result("no alarms in what could be checked\n")?;
     }
 
-    let exit = context.show(&Report { failures, ..Report::of(CauseRow::from_causes(&causes)) })?;
+    let result = DiagnosisAnswer {
+        object: scope.describe(),
+        // Only `kr doctor` also checks the settings.
+        cluster_size: None,
+        entries: causes.iter().map(DiagnosisEntry::from_cause).collect(),
+        detail: match scope {
+            _ if context.wants_details() => DiagnosisDetail::Full,
+            Scope::Cluster => DiagnosisDetail::WithoutNotes("-v"),
+            Scope::Objects(_) | Scope::UnknownName(_) => DiagnosisDetail::WithNotes,
+        },
+        needs: &wanted.data,
+        gaps: &gaps,
+        excused: &excused,
+        ignored: ignored.as_deref(),
+    };
+    let mut answer = result.to_answer();
+    answer.next = Some(scope.next_step(&causes));
+
+    let exit =
+        context.show_answer(&Report { failures, ..Report::of(CauseRow::from_causes(&causes)) }, &answer)?;
     hint_at_expected_denials(&gaps.denied(), context);
-    excused.describe().iter().for_each(|sentence| context.note(sentence));
-    if let Scope::Objects(subjects) = &scope {
-        for subject in subjects {
-            context.note(&format!("details: `{}`", details(subject)));
-        }
-    }
 
     let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
     let condition = args.fail_on.or(ExitCondition::Alarm);
-    Ok(AlarmExit { alarms, condition, otherwise: exit, is_complete: exit == Exit::DONE }.finish(context))
+    let exit = AlarmExit { alarms, condition, otherwise: exit, is_complete: exit == Exit::DONE };
+    if context.wants_answer() {
+        return Ok(exit.code());
+    }
+    excused.describe().iter().chain(&ignored).for_each(|sentence| context.note(sentence));
+    Ok(exit.finish(context))
 }
 
 /// Part of the cluster to explain.
@@ -117,14 +134,37 @@ impl<'a> Scope<'a> {
         if subjects.is_empty() { Self::UnknownName(name) } else { Self::Objects(subjects) }
     }
 
-    /// Returns the causes that concern this part of the cluster.
-    fn causes(&self, mut facts: Facts, context: &mut Context) -> Vec<Cause> {
+    fn describe(&self) -> String {
+        match self {
+            Self::Cluster => "the cluster".to_owned(),
+            Self::Objects(subjects) => {
+                subjects.iter().map(describe_subject).collect::<Vec<_>>().join(" and ")
+            }
+            Self::UnknownName(name) => format!("\"{name}\""),
+        }
+    }
+
+    /// Returns the next step. Of several objects with one name, it picks the one with the most urgent cause.
+    fn next_step(&self, causes: &[Cause]) -> String {
+        match self {
+            Self::Objects(subjects) => {
+                let affected =
+                    causes.first().and_then(|cause| subjects.iter().rfind(|subject| cause.concerns(subject)));
+                format!("see the details with `{}`.", details(affected.unwrap_or(&subjects[0])))
+            }
+            _ if causes.iter().any(Cause::is_alarm) => {
+                "follow the advice above, then run `kr doctor`.".to_owned()
+            }
+            _ => "run `kr doctor`, which also checks the settings.".to_owned(),
+        }
+    }
+
+    /// Returns the causes that concern this part of the cluster, and a message if the context ignores some of it.
+    fn causes(&self, mut facts: Facts, context: &Context) -> (Vec<Cause>, Option<String>) {
         match self {
             Self::Cluster => {
-                if let Some(ignored) = context.config.expectations.apply(&mut facts) {
-                    context.note(&ignored);
-                }
-                advice::diagnose(&facts)
+                let ignored = context.config.expectations.apply(&mut facts);
+                (advice::diagnose(&facts), ignored)
             }
             Self::Objects(subjects) => causes_of_all(subjects, facts, context),
             // A group is not listed while it has no coordinator, so an unknown name is diagnosed as a group.
@@ -161,11 +201,10 @@ async fn watch_group(
 }
 
 /// Returns the causes that concern the objects of one name. Those of an object that the context ignores are notes.
-fn causes_of_all(subjects: &[Subject], mut facts: Facts, context: &mut Context) -> Vec<Cause> {
+fn causes_of_all(subjects: &[Subject], mut facts: Facts, context: &Context) -> (Vec<Cause>, Option<String>) {
     let mut expectations = (*context.config.expectations).clone();
     let is_ignored = subjects.iter().all(|subject| expectations.ignores(subject));
     if is_ignored {
-        context.note("the context ignores it, so its problems are no alarms");
         expectations.ignored_groups.clear();
         expectations.ignored_topics.clear();
     }
@@ -187,7 +226,8 @@ fn causes_of_all(subjects: &[Subject], mut facts: Facts, context: &mut Context) 
     if is_ignored {
         causes = causes.into_iter().map(Cause::noted).collect();
     }
-    advise(&facts, causes)
+    let ignored = is_ignored.then(|| "the context ignores it, so its problems are only notes".to_owned());
+    (advise(&facts, causes), ignored)
 }
 
 /// Returns all objects with a name. A topic and a group often share one.
@@ -213,6 +253,16 @@ fn subjects(facts: &Facts, name: &str) -> Vec<Subject> {
         node.map(Subject::Node),
     ];
     all.into_iter().flatten().collect()
+}
+
+fn describe_subject(subject: &Subject) -> String {
+    match subject {
+        Subject::Node(id) => format!("node {id}"),
+        Subject::Topic(name) => format!("topic {name}"),
+        Subject::Partition(partition) => format!("partition {partition}"),
+        Subject::Group(id) => format!("group {id}"),
+        Subject::Connector(name) => format!("connector {name}"),
+    }
 }
 
 fn details(subject: &Subject) -> String {

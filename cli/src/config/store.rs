@@ -190,6 +190,16 @@ fn no_home() -> CliError {
     CliError::new(Kind::Config, "cannot find the configuration: neither $KR_CONFIG nor $HOME is set")
 }
 
+/// Returns true if a file seems to hold the properties of a Kafka client or broker.
+fn is_properties_file(file: &Path, text: &str) -> bool {
+    const KEYS: [&str; 3] = ["bootstrap.servers", "security.protocol", "zookeeper.connect"];
+    match file.extension().and_then(|extension| extension.to_str()) {
+        Some("properties") => true,
+        Some("toml") => false,
+        _ => text.lines().any(|line| KEYS.iter().any(|key| line.starts_with(key))),
+    }
+}
+
 fn write_error(file: &Path, error: std::io::Error) -> CliError {
     CliError::new(Kind::Config, format!("cannot write the configuration {}", file.display())).caused_by(error)
 }
@@ -214,7 +224,14 @@ impl Store {
                 return Err(if is_pair { wrong.hint(hint) } else { wrong });
             }
         };
-        Self::of_text(&text, file)
+        Self::of_text(&text, file).map_err(|error| {
+            if is_properties_file(file, &text) {
+                error.hint("--config selects the TOML file of kr; for a client's properties, use --command-config")
+                    .hint("the migrate commands take a broker's server.properties with --properties")
+            } else {
+                error
+            }
+        })
     }
 
     /// Parses the content of a file.

@@ -1,4 +1,4 @@
-//! Exit code of `kr doctor`, `kr explain`, `kr group explain` and `kr pulse`, and the last line that explains it.
+//! Exit code of `kr doctor`, `kr explain`, `kr group explain` and `kr pulse`, and the last line that explains a failure.
 //!
 //! Each command has its own default condition. With `--fail-on alarm`, all have the same.
 
@@ -42,6 +42,11 @@ pub(crate) enum FailOn {
 }
 
 impl FailOn {
+    /// Returns true if a finding of this severity makes the command fail.
+    pub(crate) fn rejects(self, severity: Severity) -> bool {
+        matches!(self, Self::Finding(lowest) if severity >= lowest)
+    }
+
     /// Returns the parser of the option.
     pub(crate) fn parser() -> impl TypedValueParser<Value = Self> {
         let values: Vec<PossibleValue> =
@@ -74,18 +79,25 @@ pub(crate) struct AlarmExit {
 }
 
 impl AlarmExit {
-    /// Returns the exit code, and prints the reason for it. A success with output for programs stays silent, because cron
-    /// mails whatever a job prints.
+    /// Returns the exit code, for a command whose answer already explains it.
+    pub(crate) fn code(&self) -> Exit {
+        match self.condition {
+            ExitCondition::Alarm if self.alarms > 0 => Exit::CONDITION,
+            ExitCondition::Met(_) => Exit::CONDITION,
+            _ => self.otherwise,
+        }
+    }
+
+    /// Returns the exit code, and prints the reason for a failure.
     pub(crate) fn finish(self, context: &mut Context) -> Exit {
-        let (exit, reason) = self.decide();
-        let is_wanted = exit != Exit::DONE || context.view.format.is_for_people();
-        if is_wanted && context.watched.is_none() {
-            context.note(&format!("exit code {}: {reason}", exit.0));
+        let exit = self.code();
+        if exit != Exit::DONE && context.watched.is_none() {
+            context.note(&format!("exit code {}: {}", exit.0, self.failure_reason()));
         }
         exit
     }
 
-    fn decide(self) -> (Exit, String) {
+    fn failure_reason(self) -> String {
         let has_alarms = self.alarms > 0;
         let alarms = match self.alarms {
             0 if self.is_complete => "no alarms".to_owned(),
@@ -94,16 +106,10 @@ impl AlarmExit {
         };
 
         match self.condition {
-            ExitCondition::Alarm if has_alarms => (Exit::CONDITION, alarms),
-            ExitCondition::Met(reason) if has_alarms => (Exit::CONDITION, format!("{reason}; {alarms}")),
-            ExitCondition::Met(reason) => {
-                (Exit::CONDITION, format!("{reason}; {alarms} (see --fail-on alarm)"))
-            }
-            _ if self.otherwise != Exit::DONE => {
-                (self.otherwise, format!("some data could not be read; {alarms}"))
-            }
-            _ if has_alarms => (Exit::DONE, format!("{alarms}, but --fail-on alarm is not set")),
-            _ => (Exit::DONE, alarms),
+            ExitCondition::Alarm if has_alarms => alarms,
+            ExitCondition::Met(reason) if has_alarms => format!("{reason}; {alarms}"),
+            ExitCondition::Met(reason) => format!("{reason}; {alarms} (see --fail-on alarm)"),
+            _ => format!("some data could not be read; {alarms}"),
         }
     }
 }

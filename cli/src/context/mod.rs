@@ -16,6 +16,7 @@ mod other_cluster;
 pub mod program;
 mod quota_warning;
 pub(crate) mod suggest;
+pub(crate) mod unmatched;
 pub mod warnings;
 
 use std::collections::BTreeSet;
@@ -45,6 +46,7 @@ use crate::config::controller_listener::ControllerListener;
 use crate::config::{Config, SecretResolver};
 use crate::context::denial::Rights;
 use crate::error::{CliError, Exit};
+use crate::output::answer::Answer;
 use crate::output::escape::escape;
 use crate::output::hint::Target;
 use crate::output::items::{AnyReport, TargetedItems};
@@ -368,6 +370,28 @@ impl Context {
         Ok(Exit::of(report))
     }
 
+    /// Returns true for the usual view, in which an [`Answer`] replaces the items.
+    pub(crate) fn wants_answer(&self) -> bool {
+        let view = &self.view;
+        view.format == Format::Table && view.columns.is_empty() && view.sort.is_none() && !view.no_headers
+    }
+
+    /// Returns true if an [`Answer`] is to leave nothing out.
+    pub(crate) fn wants_details(&self) -> bool {
+        self.global.verbose > 0
+    }
+
+    /// Like [`Context::show`], but prints an answer in the usual view.
+    pub(crate) fn show_answer<T: Item>(
+        &mut self,
+        report: &Report<T>,
+        answer: &Answer,
+    ) -> Result<Exit, CliError> {
+        let answer = self.wants_answer().then_some(answer);
+        self.show_contents(AnyReport { answer, ..AnyReport::of(report) }, None)?;
+        Ok(Exit::of(report))
+    }
+
     /// Like [`Context::show`], but adds the field `summary` to the document.
     pub(crate) fn show_with_summary<T: Item>(
         &mut self,
@@ -409,7 +433,7 @@ impl Context {
             report.failures.iter().map(|failure| self.shown_failure(failure)).collect();
 
         let target = self.hint_target();
-        let items = TargetedItems { items: report.items, target: &target };
+        let items = TargetedItems { items: report.items, target: &target, answer: report.answer };
         let review = self.review.take();
         let report = AnyReport {
             review: review.as_ref(),

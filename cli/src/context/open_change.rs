@@ -5,7 +5,7 @@
 use jiff::Timestamp;
 use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
 use kr_client::undo::UndoData;
-use kr_ops::review::Review;
+use kr_ops::review::{Review, Risk};
 use kr_text::causes::with_causes;
 
 use super::Context;
@@ -15,23 +15,27 @@ use crate::error::CliError;
 pub struct JournalEntry {
     journal: Journal,
     id: String,
+    risk: Risk,
     /// Undo data of the completed parts.
     pub so_far: Option<UndoData>,
 }
 
 impl JournalEntry {
-    /// Writes the end of a change, and notes what can be restored. The user is told after the result.
+    /// Writes the end of a change. If it was risky or did not finish, a hint after the result says how to undo it.
     pub fn close(self, context: &mut Context, mut ended: ChangeEnd, undone: Option<&str>) {
-        let Self { journal, id, .. } = self;
+        let Self { journal, id, risk, .. } = self;
         ended.undo = ended.undo.filter(|undo| !undo.is_empty() && ended.outcome != Outcome::Failed);
         let restores = ended.undo.as_ref().map(UndoData::restores);
+        let is_finished = matches!(ended.outcome, Outcome::Done | Outcome::Unchanged);
+        let needs_hint = risk == Risk::Lossy || !is_finished;
+
         let noted = journal.end(&id, ended).and_then(|()| match undone {
             Some(undone) => journal.undone(undone, &id),
             None => Ok(()),
         });
         match (noted, restores) {
             (Err(error), _) => cannot_write(context, &journal, &error),
-            (Ok(()), Some(restores)) if context.io.is_interactive() => {
+            (Ok(()), Some(restores)) if needs_hint && context.io.is_interactive() => {
                 context.undo_hints.push(format!("hint: {restores} with `kr undo {id}`"));
             }
             (Ok(()), _) => {}
@@ -58,7 +62,7 @@ pub fn open_journal_entry(
         targets: review.targets.clone(),
     };
     match journal.begin(begun) {
-        Ok(id) => Some(JournalEntry { journal, id, so_far: None }),
+        Ok(id) => Some(JournalEntry { journal, id, risk: review.risk, so_far: None }),
         Err(error) => {
             cannot_write(context, &journal, &error);
             None

@@ -10,6 +10,7 @@ use kr_client::ResourceName;
 use kr_text::spelling::nearest;
 
 use crate::context::Context;
+use crate::context::unmatched::wildcard_hint;
 use crate::error::{CliError, Exit};
 
 /// Maximum time to look for a suggestion.
@@ -62,11 +63,8 @@ async fn proposals(unknown: &[ResourceName], context: &mut Context) -> Vec<Strin
 
     let propose = |unknown: &ResourceName| {
         let (name, known) = match unknown {
-            ResourceName::Topic(name) if name.contains('*') => {
-                return Some(
-                    "* is not a wildcard; to select several topics, use --prefix or --regex".to_owned(),
-                );
-            }
+            ResourceName::Topic(name) if name.contains('*') => return Some(wildcard_hint("topic")),
+            ResourceName::Group(name) if name.contains('*') => return Some(wildcard_hint("group")),
             ResourceName::Topic(name) => (name, &topics),
             ResourceName::Group(name) => (name, &groups),
         };

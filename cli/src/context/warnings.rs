@@ -48,6 +48,12 @@ pub fn forget_expected_denials(client: &Client, context: &mut Context) {
     }
 }
 
+/// Returns true if the command will warn that its data may be outdated or incomplete.
+pub fn has_incomplete_data(context: &mut Context) -> bool {
+    context.collect_incomplete();
+    !context.incomplete.is_empty()
+}
+
 /// Says how to declare that the denial of this data is normal.
 pub fn hint_at_expected_denials(denied: &BTreeSet<Data>, context: &mut Context) {
     let names =

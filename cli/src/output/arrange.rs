@@ -96,7 +96,7 @@ fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), 
     // Otherwise each table keeps the requested columns that it has. Headings stay, and other text is removed.
     page.parts.retain_mut(|part| match part {
         PagePart::Heading(_) => true,
-        PagePart::Text(_) | PagePart::Gap => false,
+        PagePart::Text(_) | PagePart::Paragraph { .. } | PagePart::Gap => false,
         PagePart::Table(table) => {
             let columns: Vec<usize> = names.iter().filter_map(|name| table.column(name)).collect();
             table.select(&columns);

@@ -166,6 +166,7 @@ impl Target {
         }
 
         let (verb, rest) = words.split_at(length);
+        let rest = rest.strip_prefix(&["DIR"]).unwrap_or(rest);
         let has_folder = rest.first().is_some_and(|word| *word == "--" || !word.starts_with('-'));
         Some(if has_folder { words.join(" ") } else { [verb, &[folder], rest].concat().join(" ") })
     }
@@ -279,6 +280,7 @@ mod tests {
         for (command, wanted) in [
             ("kr migrate prepare --logs a", "kr migrate prepare './-a b' --logs a"),
             ("kr migrate gate finalize", "kr migrate gate finalize './-a b'"),
+            ("kr migrate prepare DIR", "kr migrate prepare './-a b'"),
             ("kr migrate check other", "kr migrate check other"),
             ("kr migrate check --list", "kr migrate check --list"),
             ("kr wait", "kr wait -c 'my prod'"),

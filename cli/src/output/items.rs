@@ -9,6 +9,7 @@ use schemars::generate::SchemaSettings;
 use serde::ser::{Error as _, Serialize, Serializer};
 use serde_json::Value;
 
+use super::answer::Answer;
 use super::page::PagePart;
 use super::{Incomplete, Item, Page};
 use crate::output::hint::Target;
@@ -68,6 +69,8 @@ impl<T: Item> AnyItems for Vec<T> {
 pub(crate) struct TargetedItems<'a> {
     pub(crate) items: &'a dyn AnyItems,
     pub(crate) target: &'a Target,
+    /// Text that people get in place of the items.
+    pub(crate) answer: Option<&'a Answer>,
 }
 
 impl AnyItems for TargetedItems<'_> {
@@ -76,10 +79,13 @@ impl AnyItems for TargetedItems<'_> {
     }
 
     fn write(&self, page: &mut Page) {
-        self.items.write(page);
+        match self.answer {
+            Some(answer) => answer.write(page),
+            None => self.items.write(page),
+        }
         for part in &mut page.parts {
             match part {
-                PagePart::Text(text) => *text = self.target.in_text(text),
+                PagePart::Text(text) | PagePart::Paragraph { text, .. } => *text = self.target.in_text(text),
                 PagePart::Table(table) => table.add_target(self.target),
                 PagePart::Heading(_) | PagePart::Gap => {}
             }
@@ -139,6 +145,8 @@ pub(crate) struct AnyReport<'a> {
     pub(crate) incomplete: &'a [Incomplete],
     /// Totals, as [`Item::summary_schema`] describes them.
     pub(crate) summary: Option<&'a Value>,
+    /// Text that people get in place of the items.
+    pub(crate) answer: Option<&'a Answer>,
 }
 
 impl<'a> AnyReport<'a> {
@@ -152,6 +160,7 @@ impl<'a> AnyReport<'a> {
             review: None,
             incomplete: &[],
             summary: None,
+            answer: None,
         }
     }
 }

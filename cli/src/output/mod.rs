@@ -4,8 +4,10 @@
 //! Apart from it, only the record streams of `produce` and `consume` write
 //! data to stdout. Text is escaped here, so that no command can forget it.
 
+pub(crate) mod answer;
 mod arrange;
 mod columns;
+pub(crate) mod diagnosis;
 mod fields;
 pub(crate) mod hint;
 mod incomplete;

@@ -42,6 +42,12 @@ pub(super) struct CsvRows {
 pub(super) enum PagePart {
     /// Formatted lines.
     Text(String),
+    /// Text after a label, which a terminal wraps at the indentation of its first word.
+    Paragraph {
+        label: String,
+        indent: usize,
+        text: String,
+    },
     /// A title.
     Heading(String),
     /// A blank line between two parts.
@@ -84,6 +90,13 @@ impl Page {
     /// Adds a line of text in a style.
     pub fn styled_line(&mut self, line: &str, style: TextStyle) {
         self.parts.push(PagePart::Text(format!("{}\n", style.paint(&escape(line), self.coloured))));
+    }
+
+    /// Adds text after a label. In a terminal, the text wraps beside the label.
+    pub fn paragraph(&mut self, label: &str, style: TextStyle, text: &str) {
+        let indent = label.width();
+        let label = style.paint(&escape(label), self.coloured).into_owned();
+        self.parts.push(PagePart::Paragraph { label, indent, text: escape(text).into_owned() });
     }
 
     /// Adds a blank line, unless the page is empty.
@@ -145,6 +158,7 @@ impl Page {
 
         let height = |part: &PagePart| match part {
             PagePart::Text(text) => text.lines().map(|line| line.width().div_ceil(columns).max(1)).sum(),
+            PagePart::Paragraph { indent, text, .. } => wrap(text, columns.saturating_sub(*indent)).len(),
             PagePart::Heading(_) | PagePart::Gap => 1,
             PagePart::Table(table) => table.lay_out(false, None, true).lines().count(),
         };
@@ -161,6 +175,11 @@ impl Page {
         for part in self.parts {
             match part {
                 PagePart::Text(lines) => text.push_str(&lines),
+                PagePart::Paragraph { label, indent, text: words } => {
+                    let room = self.width.map_or(usize::MAX, usize::from).saturating_sub(indent);
+                    let lines = wrap(&words, room).join(&format!("\n{:indent$}", ""));
+                    text.extend([&label, &lines, "\n"]);
+                }
                 PagePart::Heading(title) => text.extend([title.as_str(), "\n"]),
                 PagePart::Gap => text.push('\n'),
                 PagePart::Table(table) => {
@@ -170,4 +189,22 @@ impl Page {
         }
         text
     }
+}
+
+/// Breaks a text at blanks. A command in backticks stays on one line, so that it can be copied.
+fn wrap(text: &str, width: usize) -> Vec<String> {
+    let mut is_command = false;
+    let words = text.split(|c| {
+        is_command ^= c == '`';
+        c == ' ' && !is_command
+    });
+
+    let mut lines: Vec<String> = Vec::new();
+    for word in words {
+        match lines.last_mut() {
+            Some(line) if word.is_empty() || line.width() + word.width() < width => line.extend([" ", word]),
+            _ => lines.push(word.to_owned()),
+        }
+    }
+    lines
 }

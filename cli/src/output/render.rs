@@ -95,7 +95,7 @@ fn page(report: AnyReport<'_>, view: &ViewOptions, destination: Destination<'_>)
     let mut page =
         Page { is_incomplete: !report.incomplete.is_empty(), is_plain, ..Page::new(destination.coloured) };
     page.width = destination.width.map(|width| if is_wide { u16::MAX } else { width });
-    if report.items.count() > 0 || report.failures.is_empty() {
+    if report.answer.is_some() || report.items.count() > 0 || report.failures.is_empty() {
         report.items.write(&mut page);
     }
     if report.applied == Some(false) {

@@ -351,10 +351,15 @@ impl Table {
         self.lay_out(coloured, None, true)
     }
 
+    /// Returns true if no line is wider than `width`.
+    pub fn fits(&self, width: usize) -> bool {
+        line_width(&self.widths(true)) <= width
+    }
+
     /// Formats the table so that it fits into `width` columns of the terminal.
     pub(super) fn lay_out(&self, coloured: bool, width: Option<u16>, with_head: bool) -> String {
         let widths = self.widths(with_head);
-        let whole = widths.iter().sum::<usize>() + GAP * widths.len().saturating_sub(1);
+        let whole = line_width(&widths);
         match width {
             Some(width) if whole > usize::from(width) => self.wrapped(coloured, width, with_head),
             Some(_) if (1..=DRAWN_ROWS_MAX).contains(&self.rows.len()) => {
@@ -600,6 +605,11 @@ mod marks {
         painted.extend(rest.chars().filter(|c| *c != END));
         painted
     }
+}
+
+/// Returns the width of a line whose columns have these widths.
+fn line_width(widths: &[usize]) -> usize {
+    widths.iter().sum::<usize>() + GAP * widths.len().saturating_sub(1)
 }
 
 #[cfg(test)]

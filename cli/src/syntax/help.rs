@@ -1,4 +1,5 @@
-//! Help pages that fit a screen: a description, the command's own options, and examples.
+//! Help pages whose first screen is enough for everyday use: a description and examples, then the command's own options,
+//! with the rare ones last under each heading.
 //!
 //! clap renders a copy of the command, always in its compact layout. The options that all commands share are on one page
 //! of their own, `kr help options`.
@@ -79,29 +80,46 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
     let long_examples = if is_long { command.get_after_long_help() } else { None };
     let examples = long_examples.or(command.get_after_help());
     let examples = examples.map(ToString::to_string).unwrap_or_default();
-    let omitted = if is_long { Vec::new() } else { rare_options(command, &examples) };
-    let footer = footer(command, &omitted);
+    let rare = rare_options(command, &examples);
+    let is_rare = |arg: &Arg| rare.iter().any(|rare| rare.get_id() == arg.get_id());
+
+    // A list of commands matters more than examples, so it stays above them.
+    let is_opening = |paragraph: &String| paragraph.starts_with("Examples") && !lists_commands(command);
+    let (mut opening, mut closing): (Vec<_>, Vec<_>) = paragraphs(&examples, is_long).partition(is_opening);
+    opening.insert(0, about.map(ToString::to_string).unwrap_or_default());
+    closing.push(footer(command, if is_long { &[] } else { &rare }));
 
     // Of the global options, `-b` and `-c` are added to the copy of the command, unless it already has them.
     let is_new = |global: &&Arg| command.get_arguments().all(|own| own.get_id() != global.get_id());
     let globals =
         root.get_arguments().filter(|arg| matches!(arg.get_short(), Some('b' | 'c'))).filter(is_new);
     let is_root = path.is_empty();
-    let is_hidden = |arg: &Arg| {
-        is_root || is_on_shared_page(arg) || omitted.iter().any(|rare| rare.get_id() == arg.get_id())
-    };
+    let is_hidden = |arg: &Arg| is_root || is_on_shared_page(arg) || (!is_long && is_rare(arg));
 
     let mut shown = with_shared_options_last(command.clone().args(globals))
         .mut_args(|arg| if is_hidden(&arg) { arg.hide(true) } else { compact(arg, is_long) })
+        .mut_args(|arg| if is_rare(&arg) { listed_last(arg) } else { arg })
         .bin_name(format!("kr {}", path.join(" ")).trim_end())
         .disable_help_flag(true)
         .disable_version_flag(true)
         .disable_help_subcommand(true)
         .term_width(columns.map_or(WIDTH_MAX, usize::from).min(WIDTH_MAX))
         .help_template(TEMPLATE)
-        .before_help(about.cloned().unwrap_or_default())
-        .after_help(format!("{}\n\n{footer}", after_options(&examples, is_long)).trim_start().to_owned());
+        .before_help(opening.join("\n\n"))
+        .after_help(closing.join("\n\n").trim_start().to_owned());
     with_headings(&path.join(" "), shown.render_help().to_string().replace(NO_BREAK_SPACE, " "))
+}
+
+fn lists_commands(command: &Command) -> bool {
+    command.get_subcommands().any(|inner| !inner.is_hide_set())
+}
+
+/// Moves an option behind the others of its heading. Moved options keep their order.
+fn listed_last(arg: Arg) -> Arg {
+    /// Greater than any position that clap assigns.
+    const END: usize = 1000;
+    let position = END + arg.get_display_order();
+    arg.display_order(position)
 }
 
 /// Moves the output options and the global ones to the end, because clap orders headings by their first option.
@@ -121,7 +139,7 @@ fn is_on_shared_page(arg: &Arg) -> bool {
     is_shared(arg) && !matches!(arg.get_short(), Some('b' | 'c' | 'o'))
 }
 
-/// Returns the options of a large command that `-h` only names.
+/// Returns the options of a large command that `-h` only names, and `--help` lists last.
 fn rare_options<'c>(command: &'c Command, examples: &str) -> Vec<&'c Arg> {
     let mut own: Vec<&Arg> =
         command.get_arguments().filter(|arg| !arg.is_hide_set() && !is_shared(arg)).collect();
@@ -184,8 +202,8 @@ pub(crate) fn is_prose(paragraph: &str) -> bool {
     !paragraph.lines().any(|line| line.starts_with(' '))
 }
 
-/// Prepares the text after the options for wrapping. Only `--help` has its prose.
-fn after_options(text: &str, is_long: bool) -> String {
+/// Prepares the examples, tables and prose of a command for wrapping. Only `--help` has the prose.
+fn paragraphs(text: &str, is_long: bool) -> impl Iterator<Item = String> {
     let line = |line: &str| {
         if line.starts_with("  ") && line.contains("kr ") {
             line.replace(' ', NO_BREAK_SPACE)
@@ -193,12 +211,11 @@ fn after_options(text: &str, is_long: bool) -> String {
             line.to_owned()
         }
     };
-    let paragraphs = text.split("\n\n").filter(|paragraph| is_long || !is_prose(paragraph));
-    let paragraphs = paragraphs.map(|paragraph| match is_prose(paragraph) {
+    let paragraphs = text.split("\n\n").filter(move |paragraph| is_long || !is_prose(paragraph));
+    paragraphs.map(move |paragraph| match is_prose(paragraph) {
         true => paragraph.replace('\n', " "),
         false => paragraph.lines().map(line).collect::<Vec<_>>().join("\n"),
-    });
-    paragraphs.collect::<Vec<_>>().join("\n\n")
+    })
 }
 
 /// Adds headings to a long list of commands. They are indented, so that all commands stay in the section `Commands:`,

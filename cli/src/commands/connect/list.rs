@@ -7,6 +7,7 @@ use kr_text::wildcard::matches;
 
 use super::row::StateFields;
 use crate::commands::prelude::*;
+use crate::context::unmatched::Matching;
 
 declare!("connect list", selects: Cluster, needs: [], rights: []);
 
@@ -83,14 +84,17 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         Some(name) if !name.is_empty() && !name.contains('*') => connect.list_named(&[name].into()).await?,
         _ => connect.list().await?,
     };
-    connectors.retain(|connector| {
-        let has_name = args.pattern.as_ref().is_none_or(|pattern| matches(pattern, &connector.name));
-        has_name && (args.state.is_empty() || args.state.contains(&connector.state))
-    });
+    connectors
+        .retain(|connector| args.pattern.as_ref().is_none_or(|pattern| matches(pattern, &connector.name)));
+    let is_unmatched = connectors.is_empty();
+    connectors.retain(|connector| args.state.is_empty() || args.state.contains(&connector.state));
 
     let failed = connectors.iter().find(|connector| connector.state == State::Failed);
     let failed = failed.map(|connector| operand(&connector.name));
     let exit = context.show(&Report::of(connectors.into_iter().map(ConnectorRow::from).collect()))?;
+    if is_unmatched && let Some(name) = &args.pattern {
+        context.note_unmatched("connector", name, Matching::Wildcard);
+    }
     if let Some(name) = failed {
         context.note(&format!("hint: see the trace and the remedy with `kr connect describe {name}`"));
     }

@@ -194,13 +194,14 @@ const NOT_SHARED: [&str; 10] = [
 
 const AFTER_HELP: &str = "\
 Examples:
+  kr consume orders --tail 10
+  kr consume orders -g billing --commit --follow
   kr consume orders -o -1h --where 'value.amount > 100 && header(\"region\") == \"eu\"'
   kr consume orders -J -o @2026-01-01:2026-01-02 > orders.jsonl
   kr consume orders --key order-17 -f '%p %o %d{rfc3339} %v\\n'
-  kr consume counts --key 123456 --key-type long --value-type long
   kr consume prices --latest-per-key -f '%k=%v\\n'
   kr consume orders --decode | jq .amount
-  kr consume jobs --share workers --ack release -n 10
+  kr consume jobs --share workers -n 10
   kr tail orders payments";
 
 fn after_long_help() -> String {

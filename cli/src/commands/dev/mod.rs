@@ -71,6 +71,7 @@ pub enum DevCommand {
 Examples:
   kr dev up -d
   kr dev up -d --nodes 1 --topic orders:3
+  kr dev up -d --fresh --port 9192
   kr dev up -d --name secured --secure scram")]
     Up(up::UpArgs),
     /// Stop a cluster and keep its data

@@ -1,6 +1,6 @@
 //! `kr doctor`: checks a cluster for problems with [`kr_health`], and suggests fixes.
 
-mod overview;
+mod answer;
 mod rows;
 
 use std::cmp::Reverse;
@@ -12,7 +12,6 @@ use kr_health::{Cause, CauseKind, CheckId, Data};
 use kr_ops::advice::diagnose;
 use kr_ops::facts::{Reading, Wanted};
 
-use self::overview::Overview;
 use self::rows::{CheckRow, DoctorSummary, FindingRow};
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOn};
@@ -41,7 +40,7 @@ pub struct DoctorArgs {
     /// Only run these checks
     #[arg(long, value_name = "IDS", value_delimiter = ',', add = Names::DoctorChecks)]
     only: Vec<String>,
-    /// List every finding, instead of each cause once
+    /// Also show the notes, and every finding of each cause
     #[arg(long, conflicts_with = "list")]
     all: bool,
     /// List the checks without running them
@@ -60,33 +59,52 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let connect = select_workers(args, &mut wanted, context).await?;
     let client = context.client().await?;
     if client.options().controllers && args.only.is_empty() {
-        context.note("controllers report only the quorum; connect to a broker for the other checks");
+        if !context.wants_answer() {
+            context.note("controllers report only the quorum; connect to a broker for the other checks");
+        }
         wanted.retain(|check| checks::is_of_quorum(check));
     }
 
-    let data = wanted.iter().flat_map(|check| check.rule.needs).copied().collect();
+    let data = needs(&wanted);
     let expectations = context.config.expectations.clone();
     let mut reading =
         Reading::of(&client, &Wanted { data, all_configs: true, expectations, topics: None, connect })
             .await?;
     forget_expected_denials(&client, context);
-    let ignored_note = context.config.expectations.apply(&mut reading.facts);
+    let ignored = context.config.expectations.apply(&mut reading.facts);
 
-    let (diagnosis, failures) = Diagnosis::of(args, &wanted, &reading);
+    let (diagnosis, mut failures) = Diagnosis::of(args, &wanted, &reading, ignored);
+    if context.wants_answer() && !context.wants_details() {
+        // These are the same failures without the ids of the skipped checks.
+        failures = reading.gaps.failures(&diagnosis.needs);
+    }
     let report = Report { failures, ..Report::of(diagnosis.rows()) };
-    let exit = Exit::of(&report);
-    let Diagnosis { findings, skipped, causes } = &diagnosis;
-    if context.view.format == Format::Prometheus {
+    let Diagnosis { findings, skipped, causes, .. } = &diagnosis;
+    if context.wants_answer() {
+        let answer = diagnosis.answer(args, &reading, &client, context);
+        context.show_answer(&report, &answer)?;
+    } else if context.view.format == Format::Prometheus {
         context.show_with_metrics(&report, || metrics(&client, &wanted, findings, skipped))?;
     } else {
-        let causes = CauseRow::from_causes(causes);
-        show(args, report, DoctorSummary { causes, excused: reading.excused.describe() }, context)?;
+        let summary =
+            DoctorSummary { causes: CauseRow::from_causes(causes), excused: reading.excused.describe() };
+        let mut summary = serde_json::to_value(summary).map_err(CliError::json)?;
+        context.hint_target().in_item(&mut summary);
+        context.show_with_summary(&report, &summary)?;
     }
-    note_summary(wanted.len(), &reading, &diagnosis, ignored_note, context);
+    hint_at_expected_denials(&reading.gaps.denied(), context);
 
-    let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
-    let condition = diagnosis.exit_condition(args.fail_on);
-    Ok(AlarmExit { alarms, condition, otherwise: exit, is_complete: exit == Exit::DONE }.finish(context))
+    let exit = AlarmExit {
+        alarms: causes.iter().filter(|cause| cause.is_alarm()).count(),
+        condition: diagnosis.exit_condition(args.fail_on),
+        otherwise: Exit::of(&report),
+        is_complete: report.failures.is_empty(),
+    };
+    if context.wants_answer() {
+        return Ok(exit.code());
+    }
+    note_summary(wanted.len(), &reading, &diagnosis, context);
+    Ok(exit.finish(context))
 }
 
 /// Result of the checks.
@@ -96,11 +114,20 @@ struct Diagnosis {
     skipped: BTreeSet<CheckId>,
     /// Causes in the cluster. With `--only`, those that explain a finding.
     causes: Vec<Cause>,
+    /// Data that the checks need.
+    needs: BTreeSet<Data>,
+    /// Message about the objects that the context ignores.
+    ignored: Option<String>,
 }
 
 impl Diagnosis {
     /// Runs the checks. Also returns the failures to read their data.
-    fn of(args: &DoctorArgs, wanted: &[&'static Check], reading: &Reading) -> (Self, Vec<Failure>) {
+    fn of(
+        args: &DoctorArgs,
+        wanted: &[&'static Check],
+        reading: &Reading,
+        ignored: Option<String>,
+    ) -> (Self, Vec<Failure>) {
         let findings = checks::run(&reading.facts, wanted);
 
         let (mut skipped, failures) = reading.gaps.skipped(wanted);
@@ -115,7 +142,7 @@ impl Diagnosis {
         if !args.only.is_empty() {
             causes.retain(|cause| findings.iter().any(|finding| explains(cause, finding)));
         }
-        (Self { findings, skipped, causes }, failures)
+        (Self { findings, skipped, causes, needs: needs(wanted), ignored }, failures)
     }
 
     fn exit_condition(&self, fail_on: FailOn) -> ExitCondition {
@@ -126,11 +153,10 @@ impl Diagnosis {
         };
 
         // Scripts run this command to decide whether they can restart the next broker.
-        if self.causes.iter().any(|cause| cause.kind == CauseKind::BrokerDown && !cause.is_alarm()) {
+        if self.causes.iter().any(|cause| cause.kind == CauseKind::BrokerDown && explains(cause, worst)) {
             return ExitCondition::Met("the checks fail until every broker is back".to_owned());
         }
-        let severity = worst.severity().short_name();
-        ExitCondition::Met(format!("check {} has a finding of severity {severity}", worst.check.id))
+        ExitCondition::Met(format!("check {} fails: {}", worst.check.id, worst.check.title))
     }
 
     /// Returns a row for each finding, with the first cause that explains it.
@@ -142,17 +168,10 @@ impl Diagnosis {
 }
 
 /// Notes the data that was not checked, and then the result in one line.
-fn note_summary(
-    check_count: usize,
-    reading: &Reading,
-    diagnosis: &Diagnosis,
-    ignored_note: Option<String>,
-    context: &mut Context,
-) {
-    hint_at_expected_denials(&reading.gaps.denied(), context);
+fn note_summary(check_count: usize, reading: &Reading, diagnosis: &Diagnosis, context: &mut Context) {
     reading.excused.describe().iter().for_each(|sentence| context.note(sentence));
 
-    let ignored = ignored_note.map(|ignored| format!("; {ignored}")).unwrap_or_default();
+    let ignored = diagnosis.ignored.as_ref().map(|ignored| format!("; {ignored}")).unwrap_or_default();
     let result = describe_result(&diagnosis.findings, &diagnosis.skipped, &diagnosis.causes);
     context.note(&format!(
         "{} over {} and {}: {result}{ignored}",
@@ -211,27 +230,8 @@ fn explains(cause: &Cause, finding: &Finding) -> bool {
     cause.explains(finding.check.id, &finding.symptom.subject)
 }
 
-/// Shows the causes to people. Options that select or arrange findings get all findings, as do documents.
-fn show(
-    args: &DoctorArgs,
-    report: Report<FindingRow>,
-    summary: DoctorSummary,
-    context: &mut Context,
-) -> Result<(), CliError> {
-    let view = &context.view;
-    let is_plain =
-        view.format == Format::Table && view.columns.is_empty() && view.sort.is_none() && !view.no_headers;
-    if is_plain
-        && !args.all
-        && args.only.is_empty()
-        && !(summary.causes.is_empty() && report.items.is_empty())
-    {
-        let overview = Overview { causes: summary.causes, findings: report.items };
-        return context.show(&Report { failures: report.failures, ..Report::of(vec![overview]) }).map(drop);
-    }
-    let mut summary = serde_json::to_value(summary).map_err(CliError::json)?;
-    context.hint_target().in_item(&mut summary);
-    context.show_with_summary(&report, &summary)
+fn needs(checks: &[&Check]) -> BTreeSet<Data> {
+    checks.iter().flat_map(|check| check.rule.needs).copied().collect()
 }
 
 /// Counts the findings of each check. A check that was skipped and found nothing has no count.

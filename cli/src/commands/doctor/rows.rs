@@ -104,14 +104,6 @@ impl Item for FindingRow {
             ],
         );
         page.table_or(&table, "no problems found");
-        let mut fixes: Vec<(&str, &str)> = items.iter().map(|finding| (finding.check, finding.fix)).collect();
-        fixes.dedup();
-        if !fixes.is_empty() {
-            page.heading("What to do");
-        }
-        for (check, fix) in fixes {
-            page.line(&format!("{check}  {fix}"));
-        }
     }
 
     fn name(&self) -> String {

@@ -11,6 +11,7 @@ use kr_wire::ids::NodeId;
 use super::select::Pattern;
 use crate::args::{candidates, one_of};
 use crate::commands::prelude::*;
+use crate::context::unmatched::Matching;
 use crate::output::rows::lag::LagFields;
 
 declare!("group list", selects: Cluster, needs: [Brokers], rights: []);
@@ -156,6 +157,9 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let client = context.client().await?;
     let (listed, leaderless) = tokio::join!(client.list_groups(), leaderless(&client));
     let (groups, failed) = listed?;
+    let is_complete = failed.is_empty() && leaderless.is_none();
+    let is_unmatched = is_complete && !groups.iter().any(|group| pattern.matches(&group.id));
+
     let mut rows: Vec<GroupRow> =
         groups.into_iter().map(GroupRow::of).filter(|row| args.may_match(row, &pattern)).collect();
     let mut failures: Vec<Failure> =
@@ -170,7 +174,11 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         rows.retain(|row| args.lagging.is_none_or(|least| row.total.may_reach(least)));
     }
     failures.extend(leaderless);
-    context.show(&Report { items: rows, failures, applied: None })
+    let exit = context.show(&Report { items: rows, failures, applied: None })?;
+    if is_unmatched && let Some(name) = &args.pattern {
+        context.note_unmatched("group", name, Matching::from_options(args.regex, args.prefix));
+    }
+    Ok(exit)
 }
 
 /// Returns a failure if a partition of the offsets topic has no leader, because its groups are missing in the list.

@@ -160,6 +160,7 @@ pub struct ProduceArgs {
 
 const AFTER_HELP: &str = "\
 Examples:
+  echo hello | kr produce orders --key order-17 -H region=eu
   kr produce orders -K : < orders.txt
   kr consume orders -J | kr produce orders-copy -J --ignore partition
   kr produce orders -f '%k\\t%T\\t%v\\n' --transactional-id import-1 orders.tsv

@@ -7,6 +7,7 @@ use tokio::task::JoinSet;
 
 use super::source::{failure, parse_subject, similar_subject};
 use crate::commands::prelude::*;
+use crate::context::unmatched::{Matching, wildcard_hint};
 use crate::output::Incomplete;
 
 declare!("schema list", selects: Cluster, needs: [], rights: []);
@@ -92,6 +93,9 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         let rows = rows_of(&registry, subject, wants_all_versions, deleted).await?;
         if rows.is_empty() {
             let error = CliError::failed(format!("there is no subject \"{subject}\""));
+            if subject.contains('*') {
+                return Err(error.hint(wildcard_hint("subject")));
+            }
             return Err(similar_subject(&registry, subject).await.into_iter().fold(error, CliError::hint));
         }
         return context.show(&Report::of(rows));
@@ -106,6 +110,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         context.note_incomplete(Incomplete { subject: "subjects".to_owned(), needs: None, message });
     }
     subjects.retain(|subject| pattern.as_ref().is_none_or(|pattern| pattern.matches(subject)));
+    let is_unmatched = subjects.is_empty();
 
     let mut report = Report::default();
     if !args.versions && subjects.len() > PARALLEL_SUBJECTS {
@@ -115,7 +120,11 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 
     report.items.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
     report.failures.sort_by(|a, b| a.target.cmp(&b.target));
-    context.show(&report)
+    let exit = context.show(&report)?;
+    if is_unmatched && let Some(name) = &args.subject {
+        context.note_unmatched("subject", name, Matching::from_options(args.regex, args.prefix));
+    }
+    Ok(exit)
 }
 
 /// Adds the latest versions of many subjects to `rows` with one request. Returns the subjects that the response lacks.

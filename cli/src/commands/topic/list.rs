@@ -17,6 +17,7 @@ use kr_text::size::human_bytes;
 
 use super::unused;
 use crate::commands::prelude::*;
+use crate::context::unmatched::Matching;
 use crate::context::warnings::warn_without_controller;
 use crate::inputs::selection::health::HealthArgs;
 use crate::output::Column;
@@ -270,6 +271,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let pattern = args.pattern()?;
     let client = context.client().await?;
     let topics = client.list_topics().await?;
+    let is_unmatched =
+        pattern.as_ref().is_some_and(|name| !topics.iter().any(|topic| name.matches(&topic.name)));
     let mut topics: Vec<&Topic> = topics.iter().filter(|topic| args.wants(topic, pattern.as_ref())).collect();
 
     let health_filter = args.health;
@@ -322,7 +325,11 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let rows = topics.iter().map(|topic| TopicRow::of(topic, &found));
     let report = Report { failures, ..Report::of(rows.collect()) };
-    context.show(&report)
+    let exit = context.show(&report)?;
+    if is_unmatched && let Some(name) = &args.name {
+        context.note_unmatched("topic", name, Matching::from_options(args.regex, args.prefix));
+    }
+    Ok(exit)
 }
 
 fn warn_of_unknown_use(activities: &Activities, context: &mut Context) {

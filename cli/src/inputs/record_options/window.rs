@@ -29,9 +29,9 @@ pub enum WindowError {
     /// The text has two possible meanings, which the message contains.
     #[error("{0}")]
     Ambiguous(String),
-    /// The range contains nothing.
+    /// The end of the range is before its start.
     #[error("the range to read ends before it starts")]
-    Empty,
+    Reversed,
 }
 
 impl WindowError {
@@ -47,7 +47,7 @@ impl WindowError {
             }
             Self::Time(_) => Some(kr_text::time::FORMS),
             Self::Ambiguous(_) => None,
-            Self::Empty => Some(
+            Self::Reversed => Some(
                 "write the earlier position first; a time of day needs its date, such as 2026-01-31T21:00",
             ),
         }
@@ -84,14 +84,14 @@ impl Window {
         }
     }
 
-    /// Returns an error if the range cannot contain anything.
+    /// Returns an error if the range ends before it starts. An empty range, such as `5:5`, is valid.
     pub fn checked(self) -> Result<Self, WindowError> {
-        let is_empty = match (self.start, self.until) {
-            (StartAt::Offset(start), Some(Until::Offset(end))) => start.0 >= end,
-            (StartAt::Timestamp(start), Some(Until::Timestamp(end))) => start >= end,
+        let is_reversed = match (self.start, self.until) {
+            (StartAt::Offset(start), Some(Until::Offset(end))) => start.0 > end,
+            (StartAt::Timestamp(start), Some(Until::Timestamp(end))) => start > end,
             _ => false,
         };
-        if is_empty { Err(WindowError::Empty) } else { Ok(self) }
+        if is_reversed { Err(WindowError::Reversed) } else { Ok(self) }
     }
 }
 
@@ -217,11 +217,11 @@ mod tests {
     }
 
     #[test]
-    fn ranges_that_hold_nothing_are_refused() {
-        for text in ["21:00", "5:5", "@-1h:-2h"] {
-            assert_eq!(parse(text, now()).unwrap().checked(), Err(WindowError::Empty), "{text}");
+    fn reversed_ranges_are_refused() {
+        for text in ["21:00", "5:4", "@-1h:-2h"] {
+            assert_eq!(parse(text, now()).unwrap().checked(), Err(WindowError::Reversed), "{text}");
         }
-        for text in ["5:6", ":5", "5:", "@-2h:-1h", "-5:end"] {
+        for text in ["5:5", "@-1h:-1h", "5:6", ":5", "5:", "@-2h:-1h", "-5:end"] {
             assert!(parse(text, now()).unwrap().checked().is_ok(), "{text}");
         }
     }

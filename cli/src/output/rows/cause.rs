@@ -4,10 +4,11 @@ use kr_health::{Cause, CauseKind, Effects, Severity};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::output::answer::sentence;
 use crate::output::{Page, TextStyle};
 
 /// Number of similar causes after which people see only their number or names.
-const ALIKE_MAX: usize = 3;
+pub(crate) const ALIKE_MAX: usize = 3;
 
 /// Reason for one or many symptoms.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -79,7 +80,7 @@ impl CauseRow {
 
     /// Writes the severity and the title.
     pub fn write_title(&self, page: &mut Page) {
-        write_headline(self.level, &self.title, page);
+        write_headline(self.level, &sentence(&self.title), page);
     }
 
     /// Writes the cause as a paragraph.
@@ -93,14 +94,19 @@ impl CauseRow {
     }
 }
 
-/// Writes a severity and a title. Only alarms have a colour.
+/// Returns the word that people see for a severity, with its style. Notes have no colour.
+pub(crate) fn severity_label(severity: Severity) -> (&'static str, TextStyle) {
+    match severity {
+        Severity::Information => ("Note", TextStyle::Plain),
+        Severity::Warning => ("Warning", TextStyle::Warning),
+        Severity::Error | Severity::Blocker => ("Error", TextStyle::Bad),
+    }
+}
+
+/// Writes a severity and a title.
 pub fn write_headline(severity: Severity, title: &str, page: &mut Page) {
-    let style = match severity {
-        Severity::Information => TextStyle::Plain,
-        Severity::Warning => TextStyle::Warning,
-        Severity::Error | Severity::Blocker => TextStyle::Bad,
-    };
-    page.styled_line(&format!("{}  {title}", severity.short_name().to_uppercase()), style);
+    let (label, style) = severity_label(severity);
+    page.styled_line(&format!("{label}  {title}"), style);
 }
 
 /// Returns the rows that people see: one for each cause.
@@ -123,9 +129,9 @@ pub fn write_first(causes: &[CauseRow], page: &mut Page) {
         page.gap();
         if next.is_always_named() {
             write_group_names(rest, page);
-            page.line("  -> `kr explain` has the details");
+            page.line("  -> `kr explain -v` has the details");
         } else {
-            page.line(&format!("and {} more like this; `kr explain` lists all", rest.len()));
+            page.line(&format!("and {} more like this; `kr explain -v` lists all", rest.len()));
         }
     }
 }
@@ -145,7 +151,7 @@ pub fn write_group_names(causes: &[&CauseRow], page: &mut Page) {
             CauseKind::StoppedGroup => format!("{} groups without members: {names}", ids.len()),
             _ => format!("{} groups with the cause {}: {names}", ids.len(), kind.name()),
         };
-        write_headline(first.level, &title, page);
+        write_headline(first.level, &sentence(&title), page);
 
         // This advice has the command that declares a limit.
         if *kind == CauseKind::StoppedGroup {

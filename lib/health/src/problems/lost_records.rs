@@ -21,7 +21,7 @@ pub(crate) const CHECK: Check = Check {
     id: CheckId::LostRecords,
     severity: Severity::Warning,
     title: "committed offset is outside the log",
-    fix: "records were deleted unread, or the log was truncated; choose where to continue with `kr group reset GROUP`",
+    fix: "records were deleted unread, or the log was truncated; choose where to continue with `kr group reset GROUP --to POSITION`",
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::LostRecords) },
 };
 

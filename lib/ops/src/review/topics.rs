@@ -16,7 +16,7 @@ use super::verdict::{Review, Risk, Step, Warning};
 use crate::change::{PartitionIncrease, Trim};
 use crate::topic::internal::application_of;
 use crate::topic::readers::Reader;
-use crate::topic::usage::TopicUsage;
+use crate::topic::usage::{RECENTLY, TopicUsage};
 
 const KEYS_MOVE: &str = "existing keys may move to other partitions: their new records are no longer in order \
         with the old ones";
@@ -201,7 +201,7 @@ fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
         usage
             .active_producers
             .filter(|count| *count > 0)
-            .map(|count| format!(", {}", counted(count, "active producer"))),
+            .map(|count| format!(", written by {} {RECENTLY}", counted(count, "producer"))),
     );
     // Retention lowers the number of records by itself, but only a write raises the end offsets.
     let written = usage.written.map_or("an unknown offset".to_owned(), |sum| sum.to_string());
@@ -213,14 +213,16 @@ fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
 
 /// Returns warnings about the users that [`loss`] does not name: connectors, and the producers of an empty topic.
 fn other_users(topic: &Topic, usage: &TopicUsage) -> Vec<Warning> {
-    let mut users: Vec<String> =
-        usage.connectors.iter().map(|name| format!("connector \"{name}\"")).collect();
-    if usage.active_producers.is_some_and(|count| count > 0) && loss(topic, usage).is_none() {
-        users.push("an active producer".to_owned());
-    }
+    let used_by = |user: &str| format!("topic \"{}\" is used by {user}", topic.name);
+    let connectors = usage.connectors.iter().map(|name| used_by(&format!("connector \"{name}\"")));
+    let mut warnings: Vec<Warning> = connectors.map(Warning::predicted).collect();
 
-    let warning = |user| Warning::predicted(format!("topic \"{}\" is used by {user}", topic.name));
-    users.into_iter().map(warning).collect()
+    if usage.active_producers.is_some_and(|count| count > 0) && loss(topic, usage).is_none() {
+        let text = format!("a producer wrote to topic \"{}\" {RECENTLY}", topic.name);
+        // Saved plans contain the key, so it must not follow the wording.
+        warnings.push(Warning::predicted_as(&used_by("an active producer"), text));
+    }
+    warnings
 }
 
 fn lost_records(count: Option<i64>) -> String {

@@ -25,8 +25,11 @@ use crate::error::OpsError;
 /// Maximum time for each request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Maximum time since the last write of an active producer.
+/// Maximum time since the last write of a producer that may still be running. Brokers do not report if it has exited.
 const ACTIVE_WITHIN_MS: i64 = 300_000;
+
+/// [`ACTIVE_WITHIN_MS`] in words.
+pub(crate) const RECENTLY: &str = "in the last 5 minutes";
 
 /// Maximum number of groups in one line.
 const GROUPS_LISTED_MAX: usize = 5;
@@ -82,8 +85,8 @@ impl TopicUsage {
         });
         parts.push(match self.active_producers {
             None => unknown("producers"),
-            Some(0) => "no active idempotent producers".to_owned(),
-            Some(count) => counted(count, "active producer"),
+            Some(0) => format!("no idempotent producers {RECENTLY}"),
+            Some(count) => format!("{} {RECENTLY}", counted(count, "producer")),
         });
         format!("{}: {}", topic.name, parts.join(", "))
     }
@@ -190,7 +193,7 @@ mod tests {
         assert_eq!(
             usage.line(&topic, now),
             "t: 0 partitions, at most 1 record, 2.00 KiB, last written 10s ago, read by g0, g1, g2, g3, g4 and 2 \
-             more, 2 active producers"
+             more, 2 producers in the last 5 minutes"
         );
         let partly = TopicUsage { groups: vec!["g0".to_owned()], ..TopicUsage::default() };
         assert!(partly.line(&topic, now).contains("read by g0 and perhaps others"));

@@ -16,6 +16,9 @@ use crate::output::rows::lag::lag_cell;
 use crate::output::schemas::published;
 use crate::output::{Cell, Item, Page, Table};
 
+/// Number of characters that remain of a shortened member id.
+const SHORT_ID_CHARS: usize = 8;
+
 impl Item for Description {
     const KIND: &'static str = "kr.group.describe/v1";
 
@@ -73,7 +76,12 @@ fn write_summary(group: &Description, page: &mut Page) {
 }
 
 fn write_lag(group: &Description, page: &mut Page) {
-    page.table_or(&lag_table(&group.offsets), "no committed offsets");
+    let mut table = lag_table(&group.offsets, |row| Cell::text_or_dash(row.member_id.as_ref()));
+    if !page.shows_all() && page.terminal_width().is_some_and(|width| !table.fits(width)) {
+        table = lag_table(&group.offsets, |row| Cell::text_or_dash(row.member_id.as_deref().map(short_id)));
+    }
+    page.table_or(&table, "no committed offsets");
+
     if group.topics.len() > 1 {
         page.gap();
         page.table(&topics_table(&group.topics));
@@ -86,7 +94,15 @@ fn write_lag(group: &Description, page: &mut Page) {
     }
 }
 
-fn lag_table(offsets: &[OffsetRow]) -> Table {
+/// Returns the random end of a member id. Its beginning usually repeats the client id.
+fn short_id(id: &str) -> String {
+    match id.char_indices().nth_back(SHORT_ID_CHARS - 1) {
+        Some((start, _)) if start > 0 => format!("…{}", &id[start..]),
+        _ => id.to_owned(),
+    }
+}
+
+fn lag_table(offsets: &[OffsetRow], member: fn(&OffsetRow) -> Cell) -> Table {
     Table::of_items(
         offsets,
         &[
@@ -95,7 +111,7 @@ fn lag_table(offsets: &[OffsetRow]) -> Table {
             ("COMMITTED", |row| Cell::maybe(row.committed)),
             ("END", |row| Cell::maybe(row.end)),
             ("LAG", |row| lag_cell(row.lag)),
-            ("MEMBER", |row| Cell::text_or_dash(row.member_id.as_ref())),
+            ("MEMBER", member),
             ("CLIENT ID|CLIENT", |row| Cell::text_or_dash(row.client_id.as_ref())),
             ("HOST", |row| Cell::text_or_dash(row.host.as_ref())),
         ],
