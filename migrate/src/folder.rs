@@ -16,7 +16,7 @@ use crate::config::{FLAG, File, Files, Stage};
 use crate::model::Model;
 
 /// Remedy for a folder that is out of date.
-pub const PREPARE_AGAIN: &str = "run `kr migrate prepare` again; after the migration has begun, make the same change in the files of the folder";
+pub const PREPARE_AGAIN: &str = "run `kr migrate prepare DIR` again; after the migration has begun, make the same change in the files of the folder";
 
 /// Fingerprints by the name of a file or node.
 pub type Fingerprints = BTreeMap<String, String>;
@@ -131,7 +131,7 @@ pub fn brokers_without_files(model: &Model, files: &[PhaseFile]) -> Vec<Symptom>
     let symptom = |id| {
         Symptom::of(format!("broker {id}"), "the folder is out of date: it has no files for this broker")
             .at(Severity::Blocker)
-            .with_fix("run `kr migrate prepare` with the files of all brokers in --properties")
+            .with_fix("run `kr migrate prepare DIR` with the files of all brokers in --properties")
     };
     ids.into_iter().map(symptom).collect()
 }

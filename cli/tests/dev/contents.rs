@@ -68,7 +68,7 @@ fn empty_topic_is_not_unused_if_it_is_compacted_or_may_have_been_written() {
     assert_eq!(run(&user, "topic list --unused 5d -o name"), "expired\nidle\n");
 
     let review = user.kr(&words("topic delete trimmed --dry-run"));
-    assert!(text(&review.stderr).contains("is used by an active producer"), "{review:?}");
+    assert!(text(&review.stderr).contains("a producer wrote to topic"), "{review:?}");
 }
 
 #[test]

@@ -25,14 +25,51 @@ pub(super) fn until(wanted: &str, read: impl Fn() -> String) -> String {
 }
 
 #[test]
+fn healthy_cluster_with_many_topics_and_idle_groups_takes_at_most_five_lines() {
+    for brokers in [1, 3] {
+        let user = User::new();
+        user.done(&words(&format!("dev up -d --port 0 -n {brokers}")));
+        let topics: String = (0..200).map(|number| format!(" t{number}")).collect();
+        user.done(&words(&format!("topic create --timeout 2m -p 1{topics}")));
+        user.produce_with(&["t0", "-T", "-1h"], 0..10);
+        for number in 0..30 {
+            user.done(&words(&format!("group create idle-{number} --topic t0 --to earliest")));
+        }
+
+        let printed = until_printed(&user, "doctor", "Healthy: ");
+        assert!(printed.starts_with("Healthy: ") && printed.contains("30 groups"), "{printed}");
+        assert!(printed.lines().map(|line| line.len().div_ceil(80).max(1)).sum::<usize>() <= 5, "{printed}");
+        assert_eq!(user.done(&words("doctor --all")).matches("[stopped-group]").count(), 30);
+    }
+}
+
+#[test]
+fn first_verbose_option_shows_the_notes_and_the_second_logs_requests() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1"));
+
+    for (line, has_note, has_log) in [
+        ("doctor", false, false),
+        ("doctor --fail-on info", true, false),
+        ("doctor -v", true, false),
+        ("doctor -vv", true, true),
+        ("doctor -v -o json", false, true),
+        ("topic list -v", false, true),
+    ] {
+        let output = user.kr(&words(line));
+        assert_eq!(text(&output.stdout).contains("[S02]"), has_note, "{line}: {output:?}");
+        assert_eq!(text(&output.stderr).contains("DEBUG"), has_log, "{line}: {output:?}");
+    }
+}
+
+#[test]
 fn dead_broker_is_one_entry_that_fits_a_small_terminal() {
     let user = User::new();
     user.done(&words("dev up -d --port 0"));
     let topics: String = (0..30).map(|number| format!(" t{number}")).collect();
     user.done(&words(&format!("topic create -p 1 -r 3{topics}")));
     user.done(&words("dev kill 3 --wait"));
-    let printed =
-        until_printed(&user, "doctor", "ERROR  broker 3 is down\n  30 partitions under-replicated\n");
+    let printed = until_printed(&user, "doctor", "Error  Broker 3 is down (30 partitions under-replicated).");
     let lines = printed.lines().chain([""]);
     assert!(lines.map(|line| line.len().div_ceil(80).max(1)).sum::<usize>() <= 24, "{printed}");
     assert_eq!(
@@ -40,7 +77,7 @@ fn dead_broker_is_one_entry_that_fits_a_small_terminal() {
         30
     );
     for name in ["3", "t7", "t7-0"] {
-        until_printed(&user, &format!("explain {name}"), "broker 3 is down");
+        until_printed(&user, &format!("explain {name}"), "Broker 3 is down");
     }
 }
 
@@ -50,10 +87,10 @@ fn surviving_controller_names_the_voters_that_are_down() {
     user.done(&words("dev up -d --port 0 -n 1 --roles separate --controller-ids 701,702,703"));
     let first = user.item(&words("controller list"));
     let survivor = format!("--bootstrap-controller {}", first["address"].as_str().expect("an address"));
-    until_printed(&user, &format!("doctor {survivor}"), "no problems found");
+    until_printed(&user, &format!("doctor {survivor}"), "No errors or warnings for the quorum");
     user.done(&words("dev kill 702 703"));
     for line in [format!("doctor {survivor}"), format!("quorum status --timeout 4s {survivor}")] {
-        until_printed(&user, &line, "the quorum is lost: controllers 702,703 do not answer");
+        until_printed(&user, &line, "quorum is lost: controllers 702,703 do not answer");
     }
 }
 
@@ -67,7 +104,7 @@ fn two_quorums_with_one_cluster_id_fail_the_checks() {
     until_printed(
         &user,
         &format!("doctor -b {}", servers.join(",")),
-        "ERROR  the bootstrap servers follow different quorums",
+        "The bootstrap servers follow different quorums",
     );
 }
 

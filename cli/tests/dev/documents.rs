@@ -1,10 +1,10 @@
-//! Checks the examples in the README, the guide and the page on topics: runs their commands in order at a terminal, and
-//! compares the output.
+//! Checks the examples in the README and the manual: runs their commands in order at a terminal, and compares the output.
 //!
 //! Numbers, ids and the order of lines are ignored, because they differ between runs. `...` stands for any lines.
+//! In the README and the start of the migration, `UPDATE=1` rewrites an outdated output that has no `...`.
 
 use std::io::{Read, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
@@ -14,6 +14,9 @@ use pty_process::blocking::Pty;
 use super::User;
 
 const PROMPT: &str = "prompt>";
+
+/// Width of output that fits into a rendered page.
+const PAGE_COLUMNS: u16 = 100;
 
 /// Command in a page with the expected output.
 struct Example {
@@ -59,9 +62,12 @@ fn masked(line: &str) -> String {
     line.split_whitespace().map(word).collect::<Vec<String>>().join(" ")
 }
 
+fn path_of(file: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file)
+}
+
 pub(super) fn read(file: &str) -> String {
-    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(file))
-        .expect("the page exists")
+    std::fs::read_to_string(path_of(file)).expect("the page exists")
 }
 
 /// Line of a shell that runs at a terminal in the user's home directory.
@@ -193,23 +199,59 @@ fn examples_of_the_page_on_topics_run_in_order() {
     }
 }
 
-fn run_readme(user: &User, start: fn(&User, &str) -> Session) {
-    let mut printed = String::new();
-    for line in shell_lines(&read("README.md")) {
-        let mut session = start(user, line);
-        if line == "kr tui" {
-            watch_failover(&mut session);
+#[test]
+fn outputs_in_the_readme_and_the_start_of_the_migration_are_real() {
+    for file in ["README.md", "docs/migrate/migration.md"] {
+        let mut page = read(file);
+        for (example, printed) in run_examples(&User::new(), &page, Session::start) {
+            let Some(difference) = difference(&example.output, &printed) else { continue };
+            let can_rewrite = std::env::var_os("UPDATE").is_some() && !is_excerpt(&example.output);
+            assert!(can_rewrite, "{file}: {}\n{difference}", example.command);
+
+            page = with_output(&page, &example.command, &printed);
+            std::fs::write(path_of(file), &page).unwrap();
         }
-        let (code, output) = session.finish();
+    }
+}
+
+/// Returns the page with another output for a command.
+fn with_output(page: &str, command: &str, printed: &str) -> String {
+    let prompt = format!("\n$ {command}");
+    let start = page.find(&format!("{prompt}\n")).expect("the page has the command") + prompt.len();
+    let (before, rest) = page.split_at(start);
+    let end = ["\n$ ", "\n```"].iter().filter_map(|next| rest.find(next)).min().expect("the block ends");
+
+    let lines: Vec<&str> = std::iter::once(before).chain(printed.lines().map(str::trim_end)).collect();
+    lines.join("\n") + &rest[end..]
+}
+
+/// Runs the examples of a page, and checks their exit codes. Returns each one with the text that it printed.
+fn run_examples(user: &User, page: &str, start: fn(&User, &str) -> Session) -> Vec<(Example, String)> {
+    let mut results = Vec::new();
+    for example in examples(page) {
+        let line = &example.command;
+        let (code, printed) = if line == "kr tui" {
+            let mut session = start(user, line);
+            watch_failover(&mut session);
+            (session.finish().0, String::new())
+        } else {
+            start(user, &format!("stty cols {PAGE_COLUMNS}; {line}")).finish()
+        };
+
         let finds_blockers = line.ends_with("--sample");
-        assert_eq!(code, Some(if finds_blockers { 3 } else { 0 }), "{line}\n{output}");
-        printed += &format!("\n{output}");
+        assert_eq!(code, Some(if finds_blockers { 3 } else { 0 }), "{line}\n{printed}");
+        results.push((example, printed));
     }
-    printed += &Session::start(user, "bash -c '. ~/.bashrc; complete -p kr'").finish().1;
-    let sample = "would not work: an ACL names the group \"finance/billing\", with a slash";
-    for text in ["\norder-1\n", "\"committed\": 1", sample, "-F _clap_complete_kr"] {
-        assert!(printed.contains(text), "{text}\n{printed}");
-    }
+    assert!(!results.is_empty(), "the page has no examples");
+    results
+}
+
+fn run_readme(user: &User, start: fn(&User, &str) -> Session) {
+    let results = run_examples(user, &read("README.md"), start);
+    assert!(results.iter().flat_map(|(_, printed)| printed.lines()).any(|line| line == "order-1"));
+
+    let (_, completion) = Session::start(user, "bash -c '. ~/.bashrc; complete -p kr'").finish();
+    assert!(completion.contains("-F _clap_complete_kr"), "{completion}");
 }
 
 /// Presses the keys that the README names, each after the effect of the one before.
@@ -245,20 +287,26 @@ fn run_guide(user: &User) {
             let servers = printed.lines().find_map(|line| line.strip_prefix("bootstrap "));
             first_broker = servers.and_then(|servers| servers.trim().split(',').next()).map(str::to_owned);
         }
-        compare(&command, &output, &printed);
+        if let Some(difference) = difference(&output, &printed) {
+            panic!("{command}\n{difference}");
+        }
     }
 }
 
-/// Checks that all lines of the example were printed, and no others unless the example contains `...`.
-fn compare(example: &str, output: &[String], printed: &str) {
+/// Describes a line of the example that was not printed, or the printed lines that a complete example lacks.
+fn difference(output: &[String], printed: &str) -> Option<String> {
     let mut left: Vec<String> = printed.lines().filter(|line| !line.is_empty()).map(masked).collect();
     for line in output.iter().filter(|line| *line != "...") {
-        let at = left.iter().position(|printed| *printed == masked(line));
-        let at = at.unwrap_or_else(|| panic!("{example}\nshows  {line}\nbut prints\n{printed}"));
-        left.remove(at);
+        let Some(index) = left.iter().position(|printed| *printed == masked(line)) else {
+            return Some(format!("shows  {line}\nbut prints\n{printed}"));
+        };
+        left.remove(index);
     }
-    let is_whole = !output.iter().any(|line| line == "...");
-    assert!(!is_whole || left.is_empty(), "{example}\ndoes not show {left:?}");
+    if is_excerpt(output) || left.is_empty() { None } else { Some(format!("does not show {left:?}")) }
+}
+
+fn is_excerpt(output: &[String]) -> bool {
+    output.iter().any(|line| line == "...")
 }
 
 #[test]

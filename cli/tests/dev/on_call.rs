@@ -21,7 +21,7 @@ fn forgotten_group_is_a_note_and_its_advice_moves_only_the_lost_offset() {
     user.done(&words("topic trim events --to 15 --yes"));
 
     let explained = user.done(&words("explain ingest"));
-    let note = entry(&explained, "INFO  group ingest has lost records");
+    let note = entry(&explained, "Note  Group ingest has lost records");
     let advice = note.split('`').nth(1).unwrap().strip_prefix("kr ").unwrap().replace("--dry-run", "--yes");
     user.done(&words(&advice));
 
@@ -43,13 +43,13 @@ fn context_sets_the_allowed_lag_and_ignores_groups() {
 
     user.done(&words("context edit ops --max-lag billing=5m"));
     for line in ["doctor", "pulse", "explain billing"] {
-        until_printed(&user, &format!("{line} -c ops"), "WARNING  group billing is late");
+        until_printed(&user, &format!("{line} -c ops"), "Warning  Group billing is late");
     }
 
     user.done(&words("context edit ops --ignore-group bill*"));
     for line in ["doctor", "pulse", "explain"] {
-        let printed = until_printed(&user, &format!("{line} -c ops"), "the context ignores 1 group");
-        assert!(!printed.contains("group billing"), "{printed}");
+        let printed = until_printed(&user, &format!("{line} -c ops"), "context ignores 1 group");
+        assert!(!printed.contains("billing is"), "{printed}");
     }
     user.done(&words("group explain billing -c ops --between 1s"));
 }
@@ -76,9 +76,9 @@ fn group_with_members_is_late_after_twelve_minutes_whatever_its_client() {
 
     let printed = text(&user.kr(&["explain"]).stdout);
     for group in ["plain", "sink", "streams"] {
-        entry(&printed, &format!("WARNING  group {group} is late"));
+        entry(&printed, &format!("Warning  Group {group} is late"));
     }
-    assert_eq!(printed.matches("WARNING").count(), 3, "{printed}");
+    assert_eq!(printed.matches("Warning").count(), 3, "{printed}");
 }
 
 #[test]
@@ -92,12 +92,12 @@ fn lost_records_in_an_ignored_topic_do_not_hide_the_lag_in_another() {
     user.done(&words("context edit dev --ignore-topic tmp.* --max-lag billing=5m"));
 
     for line in ["doctor", "explain", "pulse -o wide", "group explain billing --between 1s"] {
-        let printed = until_printed(&user, line, "exit code");
+        let printed = until_printed(&user, line, "Warning  ");
         assert!(
-            entry(&printed, "WARNING  ").contains("orders") && !printed.contains("tmp.a-0: "),
+            entry(&printed, "Warning  ").contains("orders") && !printed.contains("tmp.a-0: "),
             "{printed}"
         );
-        assert_eq!(printed.matches("WARNING  ").count(), 1, "{printed}");
+        assert_eq!(printed.matches("Warning  ").count(), 1, "{printed}");
     }
 }
 
@@ -108,7 +108,7 @@ fn context_of_a_dev_cluster_keeps_the_advised_limit_and_refuses_other_changes() 
     user.produce_with(&["orders", "-T", "-1h"], 0..10);
     user.done(&words("group create billing --topic orders --to earliest"));
 
-    let note = user.done(&["explain"]);
+    let note = user.done(&["explain", "-v"]);
     let advice =
         note.split('`').find(|part| part.contains("--max-lag")).unwrap().strip_prefix("kr ").unwrap();
     user.done(&words(advice));
@@ -118,7 +118,7 @@ fn context_of_a_dev_cluster_keeps_the_advised_limit_and_refuses_other_changes() 
 
     user.done(&words("dev down"));
     user.done(&words("dev up -d"));
-    until_printed(&user, "explain", "WARNING  group billing is late");
+    until_printed(&user, "explain", "Warning  Group billing is late");
 }
 
 #[test]
@@ -161,6 +161,6 @@ fn broker_that_keeps_failing_is_an_alarm_while_it_works() {
     }
 
     for line in ["doctor", "pulse", "explain 3"] {
-        until_printed(&user, line, "WARNING  broker 3 keeps failing and returning");
+        until_printed(&user, line, "Warning  Broker 3 keeps failing and returning");
     }
 }

@@ -290,9 +290,9 @@ fn diagnosis_succeeds_and_says_if_it_skips_the_metadata_log() {
 
         for command in ["explain", "doctor"] {
             let output = user.kr(&[command, "--timeout", "2m"]);
-            let notes = text(&output.stderr);
+            let notes = text(&output.stdout) + &text(&output.stderr);
             assert!(output.status.success(), "{command}: {notes}");
-            assert_eq!(notes.contains("not checked: recent failures"), is_skipped, "{command}: {notes}");
+            assert_eq!(notes.contains("Not checked: recent failures"), is_skipped, "{command}: {notes}");
         }
     }
 }

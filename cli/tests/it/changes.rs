@@ -296,8 +296,14 @@ fn deletion_hint_mentions_that_records_are_lost() {
     let ran = desk.at_terminal("yes\n", &["topic", "delete", "orders"]);
     assert!(ran.stderr.contains("create the topics again, without their records, with `kr undo"));
     assert!(desk.kr(&["journal"]).stdout.contains("without its records"));
+}
+
+#[test]
+fn harmless_change_is_journalled_without_a_hint() {
+    let desk = Fixture::with("");
     let ran = desk.at_terminal("", &["topic", "create", "new"]);
-    assert!(ran.stderr.contains("delete what was created with `kr undo"), "{}", ran.page());
+    assert!(!ran.stderr.contains("hint:"), "{}", ran.page());
+    assert_eq!(last_outcome(&desk), "create 1 topic: done");
 }
 
 #[test]

@@ -88,7 +88,10 @@ fn transaction_is_not_called_hanging_if_transactional_ids_are_hidden() {
 #[test]
 fn producers_are_not_requested_without_an_open_transaction() {
     let cluster = cluster(ALL, |_| None);
-    assert_eq!(kr_on(&cluster, &["doctor", "--only", "A06"]).stdout, "no problems found\n");
+    assert_eq!(
+        kr_on(&cluster, &["doctor", "--only", "A06"]).stdout,
+        "No errors or warnings for the selected checks\n"
+    );
     assert_eq!(cluster.count(61), 0);
 }
 
@@ -115,14 +118,18 @@ fn doctor_names_the_skipped_checks_and_the_missing_right() {
         [(&denied, "DescribeConfigs on the topic", "P02"), (&hidden, "Describe on all topics", "P01,P02")]
     {
         let ran = kr_on(cluster, &["doctor", "--only", "P01,P02,B01"]);
-        assert!(ran.code == 5 && !ran.page().contains("no problems"), "{}", ran.page());
+        assert!(ran.code == 5 && ran.stdout.starts_with("Health unknown"), "{}", ran.page());
+        assert!(ran.stdout.contains("Not checked: topic") && !ran.stderr.contains(skipped), "{}", ran.page());
         let message = run(cluster, "doctor --only P01,P02,B01").1["errors"][0]["message"].to_string();
         assert!(
             message.contains(right) && message.ends_with(&format!("incomplete: {skipped}\"")),
             "{message}"
         );
     }
-    assert_eq!(kr_on(&denied, &["doctor", "--only", "P01"]).stdout, "no problems found\n");
+    assert_eq!(
+        kr_on(&denied, &["doctor", "--only", "P01"]).stdout,
+        "No errors or warnings for the selected checks\n"
+    );
 }
 
 #[test]

@@ -11,7 +11,7 @@ use kr::syntax::vocabulary::long_names;
 use regex::Regex;
 
 /// Splits a command line like a shell, up to the first pipe or redirection.
-fn words(line: &str) -> Vec<String> {
+pub(super) fn words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let (mut quote, mut is_new) = (None, false);
     for c in line.chars() {

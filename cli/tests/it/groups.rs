@@ -4,7 +4,7 @@ use kr_test_support::fake::batch;
 use kr_wire::compression::Codec;
 use serde_json::Value;
 
-use super::{FakeCluster, Ran, kr_on};
+use super::{FakeCluster, Ran, Setting, kr_on, kr_with};
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(2);
@@ -27,6 +27,22 @@ fn cluster() -> FakeCluster {
 
 fn json(ran: &Ran) -> Value {
     serde_json::from_str(&ran.stdout).expect("the output is JSON")
+}
+
+#[test]
+fn long_member_id_is_shortened_only_where_it_would_wrap() {
+    let cluster = cluster();
+    let id = "billing-service-StreamThread-1-consumer-d554c7b3-fd47-45db-b206-8cc42de97fbb";
+    cluster.state().groups.get_mut("billing").unwrap().member = Some(id.to_owned());
+    let at_terminal = |format| {
+        let terminal = Setting { is_terminal: true, ..Setting::clean() };
+        kr_with(&cluster, terminal, &["group", "describe", "billing", "--no-color", "-o", format]).stdout
+    };
+
+    let page = at_terminal("table");
+    assert!(page.contains(" …2de97fbb ") && page.lines().all(|line| line.len() <= 100), "{page}");
+    assert!(at_terminal("wide").contains(id));
+    assert!(kr_on(&cluster, &["group", "describe", "billing"]).stdout.contains(id));
 }
 
 #[test]

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 
 use super::{Ran, Setting, run_in};
 
-const COMMANDS: [&str; 4] = ["doctor", "explain", "group explain billing", "pulse"];
+const COMMANDS: [&str; 4] = ["doctor --all", "explain billing", "group explain billing", "pulse"];
 
 /// Adds groups without members, whose unread records in the topic `orders` are years old.
 pub fn add_stopped_groups(cluster: &FakeCluster, ids: &[&str]) {
@@ -17,6 +17,11 @@ pub fn add_stopped_groups(cluster: &FakeCluster, ids: &[&str]) {
     for id in ids {
         state.groups.entry((*id).to_owned()).or_default().committed.insert(("orders".to_owned(), 0), 0);
     }
+}
+
+/// Returns the titles of all warnings, except the one about the clock of the fake cluster, which stands still.
+fn warnings(page: &str) -> Vec<&str> {
+    page.lines().filter(|line| line.starts_with("Warning  ") && !line.ends_with("[Q06]")).collect()
 }
 
 struct Operator {
@@ -37,13 +42,11 @@ impl Operator {
         run_in(Setting { environment, ..Setting::clean() }, &line.split(' ').collect::<Vec<_>>())
     }
 
-    /// Checks the exit code and that the last line explains it. Returns the standard output.
+    /// Checks the exit code, and that a success is not explained. Returns the standard output.
     #[track_caller]
-    fn diagnose(&self, line: &str, code: u8, reason: &str) -> String {
+    fn diagnose(&self, line: &str, code: u8) -> String {
         let ran = self.run(line);
-        let last = ran.stderr.lines().last().unwrap_or_default();
-        let is_explained = last.starts_with(&format!("exit code {code}: ")) && last.contains(reason);
-        assert!(ran.code == code && is_explained, "{line}\n{}", ran.page());
+        assert!(ran.code == code && !ran.stderr.contains("exit code 0"), "{line}\n{}", ran.page());
         ran.stdout
     }
 
@@ -61,23 +64,22 @@ fn group_without_members_is_a_note_in_every_command_until_its_limit_is_declared(
     let operator = Operator::new(&["billing"]);
     operator.run("context add prod -b ADDRESS");
     for (line, default_code) in COMMANDS.into_iter().zip([0, 0, 3, 0]) {
-        let page = operator.diagnose(line, default_code, "no alarms");
-        assert!(page.contains("INFO  ") && !page.contains("WARNING  "), "{page}");
+        let page = operator.diagnose(line, default_code);
+        assert!(page.contains("Note  ") && warnings(&page).is_empty(), "{page}");
         assert!(page.contains("`kr context edit prod --max-lag billing="), "{page}");
-        operator.diagnose(&format!("{line} --fail-on alarm"), 0, "no alarms");
+        operator.diagnose(&format!("{line} --fail-on alarm"), 0);
     }
 
-    operator.declare_as_advised("explain");
+    operator.declare_as_advised("explain -v");
     for (line, default_code) in COMMANDS.into_iter().zip([0, 3, 3, 0]) {
-        let page = operator.diagnose(line, default_code, "1 alarm");
-        let alarms: Vec<&str> = page.lines().filter(|line| line.starts_with("WARNING  ")).collect();
-        assert!(matches!(alarms[..], [alarm] if alarm.contains("late")), "{page}");
-        operator.diagnose(&format!("{line} --fail-on alarm"), 3, "1 alarm");
+        let page = operator.diagnose(line, default_code);
+        assert!(matches!(warnings(&page)[..], [alarm] if alarm.contains("late")), "{page}");
+        operator.diagnose(&format!("{line} --fail-on alarm"), 3);
     }
 
     operator.run("context edit prod --ignore-group billing");
     for line in COMMANDS {
-        operator.diagnose(&format!("{line} --fail-on alarm"), 0, "no alarms");
+        operator.diagnose(&format!("{line} --fail-on alarm"), 0);
     }
 }
 
@@ -87,7 +89,8 @@ fn advice_without_a_context_adds_one_and_then_edits_it() {
     operator.declare_as_advised("explain audit -b ADDRESS -X client.id=on-call");
     operator.declare_as_advised("explain billing -b ADDRESS");
 
-    operator.diagnose("explain -c kafka", 3, "2 alarms");
+    assert!(operator.diagnose("explain -c kafka", 3).starts_with("Needs attention: 2 warnings"));
+    assert!(operator.run("explain -c kafka -o json").stderr.ends_with("exit code 3: 2 alarms\n"));
     assert!(operator.run("context show kafka").stdout.contains("on-call"));
 }
 
@@ -129,9 +132,23 @@ fn shortened_pages_name_every_late_group_and_every_group_without_members() {
     let operator = Operator::new(&ids.iter().map(String::as_str).collect::<Vec<_>>());
     operator.run("context add prod -b ADDRESS --max-lag app-*=5m");
 
-    for line in ["doctor", "pulse", "pulse -o wide"] {
-        let page = operator.diagnose(line, 0, "30 alarms");
+    let page = operator.diagnose("doctor", 0);
+    assert!(ids.iter().filter(|id| id.starts_with("app")).all(|id| page.contains(id)), "{page}");
+    assert!(page.matches("[late-group]").count() == 4 && !page.contains("Note  "), "{page}");
+
+    for line in ["pulse", "pulse -o wide"] {
+        let page = operator.diagnose(line, 0);
         assert!(ids.iter().all(|id| page.contains(id)) && page.contains("--max-lag job-"), "{page}");
-        assert!(page.matches("WARNING  ").count() <= 4, "{page}");
+        assert!(page.matches("Warning  ").count() <= 4, "{page}");
     }
+}
+
+#[test]
+fn answer_with_two_findings_has_at_most_24_lines() {
+    let operator = Operator::new(&["audit", "billing"]);
+    operator.run("context add prod -b ADDRESS --max-lag *=5m");
+
+    let ran = operator.run("explain");
+    assert_eq!(ran.stdout.matches("[late-group]").count(), 2, "{}", ran.page());
+    assert!(ran.stdout.lines().count() <= 24 && ran.stderr.is_empty(), "{}", ran.page());
 }

@@ -22,7 +22,7 @@ fn dry_run_names_the_node_that_blocks_the_migration() {
     let ran = migrate("dry-run", "no-topic-id", &[]);
     assert_eq!(ran.code, 3, "{}", ran.page());
     assert!(
-        ran.stdout.contains("would never start: /brokers/topics/old has no \"topic_id\""),
+        ran.stdout.contains("would never start") && ran.stdout.contains("Topic \"old\" has no id."),
         "{}",
         ran.page()
     );
@@ -40,9 +40,9 @@ fn dry_run_names_the_node_that_aborts_the_copy() {
 
 #[test]
 fn dry_run_counts_records_by_type() {
-    let ran = migrate("dry-run", "tokens", &[]);
+    let ran = migrate("dry-run", "tokens", &["-v"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    for line in ["DELEGATION_TOKEN_RECORD", "PRODUCER_IDS_RECORD", "would complete"] {
+    for line in ["DELEGATION_TOKEN_RECORD", "PRODUCER_IDS_RECORD", "delegation token", "would migrate"] {
         assert!(ran.stdout.contains(line), "{}", ran.page());
     }
 }
@@ -54,14 +54,19 @@ fn dry_run_writes_a_checkpoint_on_request() {
     let ran = migrate("dry-run", "shapes", &["--out", &out]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     let ran = kr(&["migrate", "check", "--metadata-dir", &out, "--only", "V03"]);
-    assert_eq!((ran.code, ran.stdout.as_str()), (0, "no problems found\n"), "{}", ran.page());
+    assert_eq!(
+        (ran.code, ran.stdout.as_str()),
+        (0, "1 selected check found no problem.\n"),
+        "{}",
+        ran.page()
+    );
 }
 
 #[test]
 fn finding_has_a_location_a_description_and_a_remedy() {
     let ran = migrate("check", "no-topic-id", &["--only", "T01"]);
     assert_eq!(ran.code, 3, "{}", ran.page());
-    for part in ["T01", "blocker", "old", "no topic_id", "What to do"] {
+    for part in ["T01", "blocker", "old", "has no id", "Set inter.broker.protocol.version"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
     }
 }
@@ -96,9 +101,9 @@ fn target_version_may_have_a_patch_version() {
 fn checks_without_input_are_reported() {
     let ran = migrate("check", "tokens", &["--only", "V03"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    let line = "skipped without the controllers' metadata log or their addresses (--controllers, \
-                --metadata-dir or --bootstrap-controller): V03";
-    assert!(ran.stderr.contains(line), "{}", ran.page());
+    for part in ["UNKNOWN: no selected check could run", "Not checked: the new controllers (--controllers"] {
+        assert!(ran.stdout.contains(part), "{}", ran.page());
+    }
 }
 
 #[test]
@@ -127,7 +132,8 @@ fn exported_file_gives_the_same_result() {
     let out = directory.path().join("dump.json.gz").display().to_string();
     let ran = migrate("export", "shapes", &["--out", &out]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    let (files, dump) = (migrate("dry-run", "shapes", &[]), kr(&["migrate", "dry-run", "--zk-dump", &out]));
+    let (files, dump) =
+        (migrate("dry-run", "shapes", &["-ojson"]), kr(&["migrate", "dry-run", "--zk-dump", &out, "-ojson"]));
     assert_eq!((dump.code, &dump.stdout), (files.code, &files.stdout), "{}", dump.page());
     let printed = migrate("export", "shapes", &[]);
     let document: Value = serde_json::from_str(&printed.stdout).expect("the output is JSON");
@@ -196,7 +202,7 @@ fn live_zookeeper_is_only_read() {
     let server = kr_test_support::zookeeper::Server::of(nodes.into());
     let ensemble = format!("{}/k", server.address);
     for (verb, code) in [("export", 0), ("check", 3), ("dry-run", 3)] {
-        let ran = kr(&["migrate", verb, "--zookeeper", &ensemble]);
+        let ran = kr(&["migrate", verb, "--zookeeper", &ensemble, "-v"]);
         assert_eq!(ran.code, code, "{verb}: {}", ran.page());
         assert!(ran.stderr.contains("with up to 32 concurrent requests"), "{verb}: {}", ran.page());
     }

@@ -101,12 +101,11 @@ fn plan_lists_blocking_problems_and_can_be_written_to_files() {
     let more = ["--zk-data", &data, "--report", &markdown, "--report", &script];
     let ran = migrate(&["plan"], brokers.path(), &more);
     assert_eq!(ran.code, 3, "{}", ran.page());
-    for part in
-        ["! T01", "G final: End the migration mode of the controllers", "roll brokers broker-2 localhost"]
-    {
+    for part in ["[T01]", "POINT OF NO RETURN", "Back up the data", &format!("sh {script} brokers\n")] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
     }
     let markdown = fs::read_to_string(markdown).expect("the file was written");
+    assert!(markdown.find("## Last: ").unwrap() < markdown.find("```").unwrap(), "{markdown}");
     assert!(markdown.contains("```diff") && !markdown.contains("hidden-in-a-file"));
     let checked =
         std::process::Command::new("sh").args(["-n", &script]).status().expect("a shell is available");
@@ -126,11 +125,7 @@ fn rollback_plan_starts_at_the_current_phase() {
     let voters = "3001@c1:9093,3002@c2:9093";
     let ran = migrate(&["rollback", "plan"], brokers.path(), &["--zk-data", &data, "--voters", voters]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    for part in [
-        "take_down controller-3001 c1",
-        "delete_znode rollback-handover /controller",
-        "A-zookeeper/broker-1.properties",
-    ] {
+    for part in ["Stops controllers 3001 and 3002", "sh rollback.sh 2", "--report rollback.sh"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
     }
     let ran = migrate(&["rollback", "plan"], brokers.path(), &["--from", "finalize"]);

@@ -127,12 +127,12 @@ fn healthy_cluster_gets_a_short_answer_in_every_directory() {
     assert!(team.read("m/brief.txt").contains("\nREADY"));
     assert!(team.read("m/rollback.sh").contains(&team.path("m/A-zookeeper").display().to_string()));
     let ran = team.run_in("brokers/1", "check ../../m");
-    assert!(ran.code == 0 && ran.stdout.ends_with("no problems found\n"), "{}", ran.page());
+    assert!(ran.code == 0 && ran.stdout.starts_with("READY"), "{}", ran.page());
     for command in COMMANDS {
         let page = team.run_in("brokers", &format!("{command} ../m")).page().to_lowercase();
         assert!(!page.contains("warning") && !page.contains("skipped"), "{page}");
     }
-    assert!(team.run("check m -v").stderr.contains("skipped without the nodes' logs"));
+    assert!(team.run("check m -v").stdout.contains("logs (--logs) [O10"));
 }
 
 #[test]
@@ -325,7 +325,11 @@ fn scram_in_a_jaas_file_is_ready_only_when_the_file_was_read() {
         authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n",
     );
     let ran = team.run(PREPARE);
-    assert!(ran.code == 3 && ran.stdout.contains("S12    blocker"), "{}", ran.page());
+    assert!(
+        ran.code == 3 && ran.stdout.starts_with("NOT READY: 1 blocker") && ran.stdout.contains("[S12]"),
+        "{}",
+        ran.page()
+    );
     assert!(!ran.stdout.contains("principal is unknown"), "one fact is one row: {}", ran.page());
     for user in ["one", "two"] {
         team.append(
@@ -378,7 +382,7 @@ fn edit_of_one_phase_closes_the_gate() {
         team.append(&format!("m/{file}.properties"), CHANGED);
         let page = team.run("gate controllers m").stdout;
         assert!(
-            page.lines().any(|row| row.starts_with("M02") && row.contains("B33")) && page.contains(file),
+            page.lines().any(|row| row.contains("Found: ") && row.contains("B33")) && page.contains(file),
             "{page}"
         );
         assert_eq!((team.run("prepare m").code, team.run("dry-run m").code), (3, 0));
@@ -401,7 +405,7 @@ fn shared_setting_takes_one_row_that_names_the_input_files() {
     team.append_to_brokers("log.message.format.version=2.8\n");
     let page = team.run(PREPARE).stdout;
     assert_eq!(page.matches("log.message.format.version").count(), 1, "{page}");
-    assert!(page.contains("brokers/1/server.properties, 2/server.properties  "), "{page}");
+    assert!(page.contains("brokers/1/server.properties") && page.contains("2/server.properties"), "{page}");
     for (name, subject) in [("input", "*/server.properties"), ("generated", "?-*/*.properties")] {
         team.append(
             name,
@@ -452,7 +456,8 @@ fn kubernetes_resource_gets_the_way_to_a_check() {
 fn missing_upgrade_is_one_blocker() {
     let page = Team::without_protocol_version().run(&format!("{PREPARE} --release 3.7.1")).stdout;
     assert!(
-        page.contains("V01    blocker")
+        page.starts_with("NOT READY: 1 blocker")
+            && page.contains("[V01]")
             && !page.contains("V02")
             && !page.contains("B21")
             && !page.contains("V05"),

@@ -76,8 +76,9 @@ fn unknown_release_is_not_ready_and_only_a_warning_elsewhere() {
     assert_eq!(cluster.prepare(&[])["obstacle"], "unknown_release");
     for command in ["check", "dry-run"] {
         let ran = cluster.run(&[command]);
-        assert!(ran.code == 0 && ran.stderr.contains("this assumes Kafka 3.9"), "{}", ran.page());
-        assert!(!cluster.run(&[command, "--release=3.9.2"]).stderr.contains("assumes"));
+        assert!(ran.code == 0 && ran.stdout.starts_with("UNKNOWN: only Kafka 3.9"), "{}", ran.page());
+        assert!(cluster.run(&[command, "-o", "json"]).stderr.contains("this assumes Kafka 3.9"));
+        assert!(cluster.run(&[command, "--release=3.9.2"]).stdout.starts_with("READY"));
     }
 
     assert_eq!(cluster.prepare(&["--release=3.9.2"])["verdict"], "ready");
@@ -237,14 +238,17 @@ fn old_release_is_the_blocker_instead_of_the_generated_files() {
     assert!(!item["findings"].to_string().contains("B21"), "{item}");
 
     let page = cluster.run(&["check", "--release=3.7.0"]).stdout;
-    assert!(page.contains("V01    blocker") && !page.contains("B21"), "{page}");
+    assert!(
+        page.starts_with("NOT READY: 1 blocker") && page.contains("[V01]") && !page.contains("B21"),
+        "{page}"
+    );
 }
 
 #[test]
 fn ready_cluster_with_older_protocol_gets_no_upgrade_route() {
     let cluster = Offline::with("server.properties", &format!("{BROKER}inter.broker.protocol.version=3.6\n"));
     let ran = cluster.run(&["prepare", &cluster.path("m"), VOTERS, "--release=3.9.2"]);
-    assert!(ran.code == 0 && !ran.stdout.contains("Route"), "{}", ran.page());
+    assert!(ran.code == 0 && !ran.stdout.contains("To do"), "{}", ran.page());
 }
 
 #[test]
@@ -266,7 +270,13 @@ fn dry_run_of_a_file_checks_it_and_names_the_next_command() {
 
     let alone = kr(&["migrate", "dry-run", &file]);
     assert_eq!(alone.code, 1, "{}", alone.page());
-    assert!(alone.stderr.contains(&format!("dry-run --properties {file} --zookeeper")), "{}", alone.page());
+    assert!(
+        alone.stdout.contains(&format!(
+            "prepare migration --properties {file} --release VERSION --zookeeper zk:2181`"
+        )),
+        "{}",
+        alone.page()
+    );
     assert_eq!(kr(&["migrate", "dry-run", &file, "--zk-dump", &cluster.path("zk.json")]).code, 0);
 
     let old = Offline::with_image("confluentinc/cp-kafka:6.2.0");
@@ -281,12 +291,11 @@ fn dry_run_of_a_compose_file_answers_with_its_route_and_leads_to_prepare() {
 
     let ran = kr(&["migrate", "dry-run", &file]);
 
-    for part in ["127.0.0.1:2181:2181", "image: confluentinc/cp-kafka:7.9.2", "up -d --no-deps -t 300 north"]
-    {
+    for part in ["127.0.0.1:2181:2181", "image confluentinc/cp-kafka:7.9.2", "up -d --no-deps -t 300 north"] {
         assert!(ran.stdout.contains(part), "{part}: {}", ran.page());
     }
     let next = format!("prepare migration --properties {file} --zookeeper 127.0.0.1:2181`");
-    assert!(ran.stderr.contains(&next), "{}", ran.page());
+    assert!(ran.stdout.contains(&next), "{}", ran.page());
 }
 
 #[test]
@@ -305,9 +314,58 @@ fn localhost_between_brokers_blocks_one_broker_but_is_unconfirmed_for_several() 
         let zookeeper = "  zk: {image: 'zookeeper:3.8', ports: ['2181:2181']}\n";
         fs::write(&file, format!("services:\n{zookeeper}{brokers}")).expect("it is writable");
 
-        let ran = kr(&["migrate", "dry-run", &file.display().to_string()]);
+        let ran = kr(&["migrate", "dry-run", &file.display().to_string(), "-v"]);
 
         assert_eq!(ran.code, code, "{}", ran.page());
         assert!(ran.stdout.contains("KAFKA_INTER_BROKER_LISTENER_NAME"), "{}", ran.page());
+    }
+}
+
+#[test]
+fn dry_run_with_up_to_two_findings_fits_on_a_screen_and_uses_only_stdout() {
+    for image in [
+        "confluentinc/cp-kafka:7.9.2",
+        "confluentinc/cp-kafka:7.5.0",
+        "bitnami/kafka:2.2.1",
+        "wurstmeister/kafka",
+    ] {
+        for host in ["//north", "//localhost"] {
+            let cluster = Offline::with_image(image);
+            let file = cluster.path("compose.yml");
+            let zookeeper = "  zk: {image: wurstmeister/zookeeper}\n";
+            fs::write(&file, cluster.read("compose.yml").replace("//north", host) + zookeeper)
+                .expect("it is writable");
+
+            let ran = kr(&["migrate", "dry-run", &file]);
+
+            let lines: Vec<&str> = ran.stdout.lines().collect();
+            assert!(lines.len() <= 24 && ran.stderr.is_empty(), "{}", ran.page());
+            assert!(lines.last().is_some_and(|line| line.starts_with("Next: ")), "{}", ran.page());
+            assert!(
+                kr(&["migrate", "dry-run", &file, "-v"]).stdout.contains("`kr migrate prepare migration")
+            );
+        }
+    }
+}
+
+#[test]
+fn dry_run_writes_the_report_of_check() {
+    let cluster = Offline::with("server.properties", BROKER);
+    for command in ["check", "dry-run"] {
+        cluster.run(&[command, "--report", &cluster.path(&format!("{command}.md"))]);
+    }
+    assert_eq!(cluster.read("dry-run.md"), cluster.read("check.md"));
+}
+
+#[test]
+fn dry_run_takes_a_directory_and_recognizes_kraft() {
+    let kraft = "process.roles=broker,controller\nnode.id=1\n";
+    for (cluster, verdict) in [
+        (Offline::with("server.properties", BROKER), "The settings in"),
+        (Offline::with("server.properties", kraft), "Nothing to migrate"),
+        (Offline::with_image("confluentinc/cp-kafka:7.5.0"), "NOT READY"),
+    ] {
+        let ran = kr(&["migrate", "dry-run", &cluster.path("")]);
+        assert!(ran.stdout.starts_with(verdict), "{}", ran.page());
     }
 }

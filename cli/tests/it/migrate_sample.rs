@@ -12,7 +12,7 @@ use super::{FakeCluster, Ran, kr, kr_on};
 const NOTE: &str = "this is a sample cluster";
 
 /// Runs `kr` in its own process, because the current directory matters.
-fn run_with(home: &Path, variables: &[(&str, &str)], line: &str) -> Ran {
+pub(super) fn run_with(home: &Path, variables: &[(&str, &str)], line: &str) -> Ran {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kr"));
     command.env_clear().env("HOME", home).envs(variables.iter().copied()).current_dir(home);
     let output = command.args(line.split(' ')).output().unwrap();
@@ -34,7 +34,7 @@ fn items(ran: &Ran) -> Value {
 
 /// Returns the words after `kr migrate` in the last hint.
 fn hinted(ran: &Ran) -> &str {
-    ran.stderr.rsplit_once("`kr migrate ").unwrap().1.split('`').next().unwrap()
+    ran.stdout.rsplit_once("`kr migrate ").unwrap().1.split('`').next().unwrap()
 }
 
 fn replace(file: &Path, old: &str, new: &str) {
@@ -80,14 +80,14 @@ fn hints_and_edits_make_the_sample_ready() {
     delete_line(&zookeeper, "/kafka-acl/Group/finance/billing");
     assert!(migrate(home, hinted(&prepared), 3).stdout.contains("NOT READY"));
     replace(&zookeeper, "[1,2]", "[1,2,3]");
-    assert!(migrate(home, hinted(&prepared), 0).stdout.contains("\nREADY"));
+    assert!(migrate(home, hinted(&prepared), 0).stdout.starts_with("READY"));
 
     delete_line(&zookeeper, "/config/topics/payments");
     replace(&zookeeper.with_file_name("broker-3.properties"), "hour=", "hours=");
     // A second `--sample` keeps the edits.
     assert_eq!(items(&migrate(home, "prepare --sample -o json", 0))[0]["is_sample"], true);
     assert!(migrate(home, "check sample-migration --fail-on warning", 0).stderr.contains(NOTE));
-    assert!(migrate(home, "dry-run sample-migration", 0).stdout.contains("would complete"));
+    assert!(migrate(home, "dry-run sample-migration", 0).stdout.starts_with("READY"));
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn placeholder_is_judged_only_if_its_file_can_be_read() {
     let broker = write(directory.path(), "b1", &format!("{PROVIDERS}broker.id=1\n{version}\n"));
     let ran = check(&[&broker]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    assert!(ran.stdout.contains("not checked: inter.broker.protocol.version"), "{}", ran.page());
+    assert!(ran.stdout.contains("could not check inter.broker.protocol.version"), "{}", ran.page());
     write(directory.path(), "values", "version=2.8\n");
     let ran = check(&[&broker]);
     assert_eq!(ran.code, 3, "{}", ran.page());
@@ -40,7 +40,9 @@ fn values_of_this_machine_are_not_taken_for_those_of_every_broker() {
     let text = format!("{PROVIDERS}broker.id=${{file:{own}:id}}\n");
     let ran = check(&[&write(directory.path(), "b1", &text), &write(directory.path(), "b2", &text)]);
     assert!(
-        ran.stdout.lines().any(|row| row.contains("b1, b2 ") && row.ends_with("not checked: broker.id")),
+        ran.stdout
+            .lines()
+            .any(|row| row.contains("b1, kr could not check broker.id") && row.ends_with("b2.")),
         "{}",
         ran.page()
     );

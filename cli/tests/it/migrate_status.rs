@@ -5,18 +5,19 @@ use std::path::{Path, PathBuf};
 
 use kr_test_support::fake::FakeCluster;
 use kr_wire::messages::{DescribeClusterResponse, DescribeQuorumResponse, MetadataResponse};
+use regex::Regex;
 use serde_json::{Value, json};
 
 use super::acls::respond;
 use super::{Ran, Setting, kr, run_in};
 
 /// Recorded files of a ZooKeeper server and metadata log of a controller, possibly from different migrations.
-struct Recorded {
+pub(super) struct Recorded {
     directory: tempfile::TempDir,
 }
 
 impl Recorded {
-    fn of(zookeeper: &str, log: &str) -> Self {
+    pub(super) fn of(zookeeper: &str, log: &str) -> Self {
         let testdata = Path::new(env!("CARGO_MANIFEST_DIR")).join("../migrate/testdata");
         let unpack = |packed: PathBuf| {
             zstd::decode_all(&fs::read(packed).expect("the case is recorded")[..])
@@ -32,7 +33,7 @@ impl Recorded {
         Self { directory }
     }
 
-    fn kr(&self, verb: &[&str], with_log: bool) -> Ran {
+    pub(super) fn kr(&self, verb: &[&str], with_log: bool) -> Ran {
         let zookeeper = self.directory.path().display().to_string();
         let log = self.directory.path().join("log").display().to_string();
         let mut args = [&["migrate"], verb, &["--zk-data", &zookeeper, "--chroot", "/kafka"]].concat();
@@ -46,7 +47,8 @@ impl Recorded {
 #[test]
 fn final_phase_is_reported_with_its_evidence() {
     let recorded = Recorded::of("phases", "phases");
-    let ran = recorded.kr(&["status"], true);
+    assert!(!recorded.kr(&["status"], true).stdout.contains("POST_MIGRATION"));
+    let ran = recorded.kr(&["status", "-v"], true);
     assert_eq!(ran.code, 0, "{}", ran.page());
     for part in ["G final", "/controller: KRaft controller 3003 in epoch 2", "metadata log: POST_MIGRATION"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
@@ -64,7 +66,7 @@ fn current_context_is_ignored_for_recorded_files() {
     let files = recorded.directory.path().display().to_string();
     let args = ["migrate", "status", "--zk-data", &files, "--chroot", "/kafka"];
     let ran = run_in(Setting { environment, ..Setting::clean() }, &args);
-    assert!(ran.stdout.contains("phase"), "{}", ran.page());
+    assert!(ran.stdout.contains("Phase"), "{}", ran.page());
     assert_eq!(other.requests(), [], "{}", ran.page());
 }
 
@@ -108,7 +110,7 @@ fn phase_is_read_from_the_log_during_a_zookeeper_outage() {
     let run = |verb: &[&str]| kr(&[&["migrate"], verb, &NO_ZOOKEEPER, &["--metadata-dir", &log]].concat());
     let ran = run(&["status"]);
     assert_eq!(ran.code, 4, "{}", ran.page());
-    for part in ["phase            D copy", "STUCK O02: cannot read ZooKeeper"] {
+    for part in ["Phase D copy", "\nSTUCK O02: ", "Cannot read ZooKeeper"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
     }
     let ran = run(&["status", "--wait", "copy", "--timeout", "50ms", "--interval", "20ms"]);
@@ -160,7 +162,7 @@ fn refused_request_is_not_reported_as_a_missing_leader() {
         (seen.header.api_key == 55).then(|| respond(seen, refused.into()))
     });
     let ran = kr(&["migrate", "status", "--controllers", &cluster.bootstrap()[0]]);
-    assert!(ran.code == 3 && ran.stdout.contains("M13: the controllers refused"), "{}", ran.page());
+    assert!(ran.code == 3 && ran.stdout.contains("The controllers refused"), "{}", ran.page());
     assert!(!ran.page().contains("no leader"), "{}", ran.page());
 }
 
@@ -187,7 +189,26 @@ fn registered_broker_that_lists_no_broker_is_an_alarm() {
         _ => None,
     });
     let ran = status();
-    assert!(ran.code == 3 && ran.stdout.contains("ALARM M14: brokers 1 are registered"), "{}", ran.page());
+    assert_eq!(ran.code, 3, "{}", ran.page());
+
+    // Released scripts run `grep -A 1 -E '^(ALARM|STUCK)'`, and search the result for `ALARM M14:`.
+    let alarm = Regex::new(r"(?m)^ALARM M14: +Brokers 1 are registered.*\n +\S.*\n$").unwrap();
+    assert!(alarm.is_match(&ran.stdout), "{}", ran.page());
+    assert!(!healthy.stdout.contains("ALARM"), "{}", healthy.page());
+}
+
+/// Released scripts take the last line that starts like a verdict.
+#[test]
+fn only_the_first_line_of_a_gate_starts_like_a_verdict() {
+    let recorded = Recorded::of("phases", "phases");
+    let verdict = Regex::new("(?m)^(GO|DONE|NO-GO)").unwrap();
+    for (gate, node, start) in
+        [("finalize", "controller-3001", "NO-GO for now: M"), ("brokers", "broker-1", "NO-GO: ")]
+    {
+        let ran = recorded.kr(&["gate", gate, "--node", node, "-v"], true);
+        assert!(ran.stdout.starts_with(start), "{}", ran.page());
+        assert_eq!(verdict.find_iter(&ran.stdout).count(), 1, "{}", ran.page());
+    }
 }
 
 #[test]

@@ -93,7 +93,7 @@ fn every_command_reports_the_same_blocker_and_honours_its_waiver() {
 fn every_command_names_the_skipped_checks() {
     let cluster = Cluster::with(&[], "");
     for command in COMMANDS {
-        let ran = cluster.run(command, &[]);
+        let ran = cluster.run(command, &["-v"]);
         let expected = if command == ["brief"] { "the log files of the brokers" } else { "O11" };
         assert!(ran.page().contains(expected), "{}", ran.page());
     }

@@ -293,7 +293,7 @@ async fn topic_is_created_grown_and_configured_through_forms() {
     screen.press("backspace 3 enter");
     screen.shows("y sends it").await;
     screen.press("y");
-    screen.shows("kr undo").await;
+    screen.shows(" Done ").await;
     screen.until("the topic", |screen| screen.cluster_state().topic("events").is_some()).await;
     screen.press("esc 4 / e v e n t s enter d");
     for (key, text, result) in [("a", "+3", "partitions 5"), ("=", "retention.ms=2h", "7200000 (2h)")] {

@@ -93,10 +93,12 @@ fn list_shows_health_and_hides_internal_topics() {
       "errors": []
     }
     "#);
-    insta::assert_snapshot!(kr_on(&cluster, &["topic", "list", "nothing"]).page(), @"
+    insta::assert_snapshot!(kr_on(&cluster, &["topic", "list", "nothing"]).page(), @r#"
     [exit 0]
     no topics
-    ");
+    [stderr]
+    hint: no topic is named "nothing"; for a pattern, use --prefix or --regex
+    "#);
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "list", "nothing", "-o", "json"]).page(), @r#"
     [exit 0]
     {
@@ -278,7 +280,8 @@ fn delete_in_a_terminal_asks_for_confirmation() {
             .contains("\nabout to delete 1 topic at broker-1,broker-2,broker-3 (cluster fake-cluster):\n")
     );
     assert!(ran.stderr.ends_with("error: did not delete 1 topic: not confirmed\n"));
-    for expected in ["orders: 3 partitions, at most 2 records", "last written", "no groups", "no active"] {
+    for expected in ["orders: 3 partitions, at most 2 records", "last written", "no groups", "no idempotent"]
+    {
         assert!(ran.stderr.contains(expected), "{expected}: {}", ran.stderr);
     }
     assert!(exists);

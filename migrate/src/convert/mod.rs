@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::options::Secret;
+use kr_text::count::counted;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use kr_wire::metadata_records::{FeatureLevelRecord, MetadataRecord};
 
@@ -105,6 +106,32 @@ impl Conversion {
             *counts.entry(name).or_default() += 1;
         }
         counts
+    }
+
+    /// Describes the copied metadata in everyday words.
+    pub fn describe(&self) -> String {
+        let records = || self.batches.iter().flatten();
+        let count = |is_counted: fn(&&MetadataRecord) -> bool| records().filter(is_counted).count();
+        let users = records().filter_map(|record| match record {
+            MetadataRecord::UserScramCredential(credential) => Some(&credential.name),
+            _ => None,
+        });
+
+        let topics = counted(count(|record| matches!(record, MetadataRecord::Topic(_))), "topic");
+        let partitions = counted(count(|record| matches!(record, MetadataRecord::Partition(_))), "partition");
+        let others = [
+            (count(|record| matches!(record, MetadataRecord::Config(_))), "config"),
+            (count(|record| matches!(record, MetadataRecord::AccessControlEntry(_))), "ACL"),
+            (count(|record| matches!(record, MetadataRecord::ClientQuota(_))), "quota"),
+            (users.collect::<BTreeSet<_>>().len(), "user"),
+            (count(|record| matches!(record, MetadataRecord::DelegationToken(_))), "delegation token"),
+        ];
+
+        let mut parts = vec![format!("{topics} with {partitions}")];
+        parts.extend(
+            others.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun)),
+        );
+        parts.join(", ")
     }
 
     /// The copied records as a checkpoint, which Kafka's metadata shell and a controller can load.

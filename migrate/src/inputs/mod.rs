@@ -3,6 +3,7 @@
 //! The caller reads the inputs. Nothing here touches a file or a node.
 
 mod evidence;
+mod overview;
 mod readiness;
 
 use std::collections::{BTreeMap, BTreeSet};

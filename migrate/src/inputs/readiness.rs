@@ -74,10 +74,8 @@ impl Obstacle {
     /// Returns the verdict for the operator, with the next thing to do.
     pub fn advice(self) -> &'static str {
         match self {
-            Self::Upgrade => {
-                "NOT READY: upgrade first, by the route above; the migration needs the release and the protocol of Kafka 3.9"
-            }
-            Self::Findings => "NOT READY: solve the blockers and errors, then run this command again",
+            Self::Upgrade => "NOT READY: the cluster must be upgraded to Kafka 3.9 first",
+            Self::Findings => "NOT READY: the problems below must be solved first",
             Self::UnreadZookeeper => {
                 "UNKNOWN: ZooKeeper was not read completely; specify --zookeeper and its credentials"
             }

@@ -262,7 +262,7 @@ pub(super) fn next(facts: &Facts, phase: Option<Phase>, pending_brokers: &BTreeS
     match phase {
         None => String::new(),
         Some(Phase::ZooKeeper) if facts.verdict.iter().any(|verdict| verdict.blockers(Step::Kraft).next().is_some()) => {
-            "solve the problems below before you start any controller; `kr migrate check` shows all of them".to_owned()
+            "solve the problems above before you start any controller; `kr migrate check` shows all of them".to_owned()
         }
         Some(Phase::ZooKeeper) => {
             "run `kr migrate check`, then start controllers with zookeeper.metadata.migration.enable=true"

@@ -163,7 +163,7 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
         _ if is_silent(false) || assessment.troubles.iter().any(|one| is_away(one) || one.is_outage()) => {
             "wait until all brokers are back in service"
         }
-        _ if is_migrating && has(Urgency::Stuck) => "solve the problems below first",
+        _ if is_migrating && has(Urgency::Stuck) => "solve the problems above first",
         _ if is_migrating && (is_silent(true) || is_leaderless) => {
             "wait until all controllers are back in service"
         }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use kr_text::shell::operand;
 
-use super::{Cluster, Instruction, remark};
+use super::{Cluster, Instruction, do_after};
 use crate::compose::{FINAL_FILE, override_path};
 use crate::config::Stage;
 
@@ -20,13 +20,13 @@ impl Cluster<'_> {
     pub(super) fn compose_command(&self, stage: Stage) -> Option<Instruction> {
         let file = self.compose_file()?;
         let phase_file = operand(&format!("{}/{}", self.directory, override_path(stage)));
-        Some(remark(format!(
+        Some(do_after(format!(
             "until the next step, run Compose only as `docker compose -f {file} -f {phase_file}`: your file alone has the old settings"
         )))
     }
 
     /// Names the commands that put the final file in use.
-    pub(super) fn final_compose_file(&self) -> Option<Instruction> {
+    pub(super) fn final_compose_file(&self) -> Option<Vec<Instruction>> {
         let file = self.compose_file()?;
         let final_file = operand(&format!("{}/{FINAL_FILE}", self.directory));
         let project = self.access.compose.as_ref()?;
@@ -34,14 +34,11 @@ impl Cluster<'_> {
 
         // Commands name their services, which activates their profiles and spares the containers of other files.
         let zookeepers: Vec<String> = project.zookeepers().into_iter().map(operand).collect();
-        let removal = if project.keeps_zookeeper() || zookeepers.is_empty() {
-            String::new()
-        } else {
-            format!(
-                "remove ZooKeeper: `docker compose -f {file} rm --stop --force {}`; then ",
-                zookeepers.join(" ")
-            )
-        };
+        let mut tasks = Vec::new();
+        if !project.keeps_zookeeper() && !zookeepers.is_empty() {
+            let services = zookeepers.join(" ");
+            tasks.push(format!("remove ZooKeeper: `docker compose -f {file} rm --stop --force {services}`"));
+        }
 
         // In one command, Compose stops the controllers first, and the shutdown of the brokers waits for them in vain.
         let [controllers, brokers] = [true, false].map(|is_controller| {
@@ -49,11 +46,14 @@ impl Cluster<'_> {
             let services: Vec<String> = nodes.map(|node| operand(&node.service)).collect();
             format!("`docker compose -f {file} up -d --no-deps -t {STOP_SECONDS} {}`", services.join(" "))
         });
-        Some(remark(format!(
-            "{removal}keep a copy of your file, and replace it: `cp {final_file} {file}`; make the edits at its top, if it \
-            lists any; then apply it to the controllers: {controllers}; and then to the brokers, which may all restart at \
-            once: {brokers}{renaming}"
-        )))
+        tasks.extend([
+            format!("keep a copy of your file, and replace it: `cp {final_file} {file}`"),
+            format!(
+                "make the edits at its top, if it lists any; then apply it to the controllers: {controllers}"
+            ),
+            format!("apply it to the brokers, which may all restart at once: {brokers}{renaming}"),
+        ]);
+        Some(tasks.into_iter().map(do_after).collect())
     }
 }
 

@@ -11,6 +11,7 @@ use kr_text::shell::quoted;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use self::guide::{Guide, Role};
 use crate::config::{File, Files, Stage, normalized_host};
 use crate::model::Model;
 use crate::phase::Goal;
@@ -18,6 +19,7 @@ use crate::timeline::{self, Phase};
 
 mod access;
 mod compose;
+mod guide;
 mod lost;
 mod machines;
 mod old_folders;
@@ -31,14 +33,17 @@ mod shell;
 pub mod text;
 
 pub use access::{Access, BrokerAccess, Variables, ZooKeeperAccess};
+pub use guide::GuideLine;
 pub use lost::{Lost, only_in_kraft};
 pub use machines::{ControllerPaths, Layout, Machines};
 pub use old_folders::{has_only_old_folders, link_old_folders};
-pub use plan::plan;
+pub use plan::{estimated_minutes, plan};
 pub use playbook::playbook;
 pub use post::{CleanupStep, left, without_image_settings};
 pub use rollback::{Impossible, needed_epoch, reached, rollback};
-pub use route::{Route, RoutePosition, UpgradeStep, unreachable_zookeeper_advice, zookeeper_on_host};
+pub use route::{
+    Route, RoutePosition, StepText, UpgradeStep, unreachable_zookeeper_advice, zookeeper_on_host,
+};
 pub use service::controller_services;
 
 /// Minutes that a node needs to stop and to start again, without its logs.
@@ -47,6 +52,8 @@ const RESTART_MINUTES: usize = 3;
 const PARTITIONS_PER_MINUTE: usize = 2_000;
 /// Conservative estimate of the partitions copied per minute.
 const COPIED_PER_MINUTE: usize = 20_000;
+/// Maximum number of nodes whose ids the description of a step lists.
+const LISTED_NODES: usize = 9;
 
 /// Action in a step: a note or a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
@@ -57,6 +64,8 @@ pub struct Instruction {
     pub command: Option<String>,
     /// Changes of the node's settings; secrets are masked.
     pub diff: Option<String>,
+    #[serde(skip)]
+    role: Role,
 }
 
 /// A step.
@@ -88,6 +97,8 @@ pub struct Step {
     pub gate: Vec<String>,
     /// Rollback from this step.
     pub way_back: String,
+    #[serde(skip)]
+    guide: Guide,
 }
 
 impl Step {
@@ -103,6 +114,8 @@ impl Step {
 pub struct Runbook {
     /// Title of the runbook.
     pub title: String,
+    /// Problems and conditions to read before the first step.
+    pub cautions: Vec<String>,
     /// Sources and assumptions.
     pub notes: Vec<String>,
     /// True if the durations are based on measured restarts.
@@ -189,7 +202,7 @@ impl<'a> Cluster<'a> {
     /// Returns a command that installs a node's file, with the changes of that file.
     fn install(&self, function: &str, file: &File, more: &str) -> Instruction {
         let command = format!("{function} {}{more} {}", self.node(file), quoted(&self.path(file)));
-        Instruction { diff: Some(file.diff.clone()), ..run(command) }
+        Instruction { diff: Some(file.diff.clone()), role: Role::Install(self.path(file)), ..run(command) }
     }
 
     /// Returns the commands that restart each node of a phase with its file, if the gate allows it.
@@ -244,15 +257,47 @@ impl<'a> Cluster<'a> {
         run(format!("down_first {} {}", goal.name(), self.nodes(stage)))
     }
 
+    /// Names the nodes of a phase for people, such as "brokers 1, 2 and 3".
+    fn listed(&self, role: &str, stage: Stage) -> String {
+        let ids: Vec<String> = self.of(stage).map(|file| file.id.to_string()).collect();
+        match ids.as_slice() {
+            [only] => format!("{role} {only}"),
+            [others @ .., last] if ids.len() <= LISTED_NODES => {
+                format!("{role}s {} and {last}", others.join(", "))
+            }
+            _ => format!("all {} {role}s", ids.len()),
+        }
+    }
+
+    /// Describes a restart of each node of a phase.
+    fn restarts(&self, role: &str, stage: Stage) -> String {
+        let order = if self.of(stage).count() > 1 { ", one at a time" } else { "" };
+        format!("restarts {}{order}", self.listed(role, stage))
+    }
+
+    /// Describes the effect on clients of a restart of each broker.
+    fn effect_of_restarts(&self) -> &'static str {
+        if self.of(Stage::Migrate).count() == 1 {
+            "cannot produce or consume while the only broker restarts"
+        } else {
+            "reconnect at each restart. Topics without a spare in-sync replica are interrupted"
+        }
+    }
+
     /// Minutes for a restart of each broker.
     fn roll_minutes(&self) -> usize {
         let brokers = self.of(Stage::Migrate).count();
         if let Some(seconds) = self.restart_seconds {
             return (brokers * usize::try_from(seconds).unwrap_or_default()).div_ceil(60);
         }
-        let replicas = self.model.map_or(0, |model| model.replicas().count());
-        brokers * RESTART_MINUTES + replicas / PARTITIONS_PER_MINUTE
+        estimated_roll_minutes(brokers, self.model)
     }
+}
+
+/// Minutes for a restart of each broker, if no restart was measured.
+fn estimated_roll_minutes(brokers: usize, model: Option<&Model>) -> usize {
+    let replicas = model.map_or(0, |model| model.replicas().count());
+    brokers * RESTART_MINUTES + replicas / PARTITIONS_PER_MINUTE
 }
 
 /// Returns the command that waits until the migration is in a phase, and fails after some minutes.
@@ -293,6 +338,18 @@ fn delete_znodes(goal: Goal) -> [Instruction; 2] {
 
 fn remark(text: impl Into<String>) -> Instruction {
     Instruction { note: Some(text.into()), ..Instruction::default() }
+}
+
+fn do_before(text: impl Into<String>) -> Instruction {
+    Instruction { role: Role::Before, ..remark(text) }
+}
+
+fn caution(text: impl Into<String>) -> Instruction {
+    Instruction { role: Role::Caution, ..remark(text) }
+}
+
+fn do_after(text: impl Into<String>) -> Instruction {
+    Instruction { role: Role::After, ..remark(text) }
 }
 
 fn run(command: impl Into<String>) -> Instruction {

@@ -2,13 +2,18 @@
 
 use kr_text::shell::{operand, option, quoted};
 
+use super::guide::{Guide, Role, WayBack};
 use super::{
     COPIED_PER_MINUTE, Cluster, Instruction, REQUIRE_ZOOKEEPER_SHELL, RESTART_MINUTES, Runbook, Step,
-    TRY_ZOOKEEPER_SHELL, VERIFY, WAIT_IN_SYNC, delete_znodes, phase, remark, run, storage,
+    TRY_ZOOKEEPER_SHELL, VERIFY, WAIT_IN_SYNC, caution, delete_znodes, do_after, do_before,
+    estimated_roll_minutes, phase, remark, run, storage,
 };
 use crate::config::Stage;
+use crate::model::Model;
 use crate::phase::Goal;
 use crate::timeline::{self, Phase};
+
+const UNNOTICED: &str = "notice nothing";
 
 /// The runbook of a whole migration: a step for each phase that the operator starts.
 pub fn plan(cluster: &Cluster<'_>) -> Runbook {
@@ -21,8 +26,8 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         ),
         format!("metadata.version of the controllers: {}, the brokers' protocol version", files.version),
     ];
-    notes.extend(files.missing.iter().map(|missing| format!("to be added manually: {missing}")));
-    notes.extend(cluster.missing_credentials());
+    let missing = files.missing.iter().map(|missing| format!("to be added manually: {missing}"));
+    let cautions = missing.chain(cluster.missing_credentials()).collect();
     if cluster.model.is_none() {
         notes.push("ZooKeeper was not read: specify it to get estimates and the cluster id".to_owned());
     }
@@ -57,6 +62,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
     let is_measured = cluster.restart_seconds.is_some();
     Runbook {
         title: "From ZooKeeper to KRaft".to_owned(),
+        cautions,
         notes,
         is_measured,
         variables: cluster.variables(),
@@ -64,6 +70,16 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         script_name: "plan.sh",
         former_steps: &[("4", "gate finalize")],
     }
+    .with_commands()
+}
+
+/// Returns the total duration of the steps of [`plan`], if no restart was measured. Each node starts twice.
+pub fn estimated_minutes(brokers: usize, controllers: usize, model: Option<&Model>) -> usize {
+    2 * (controllers * RESTART_MINUTES + estimated_roll_minutes(brokers, model)) + copy_minutes(model)
+}
+
+fn copy_minutes(model: Option<&Model>) -> usize {
+    model.map_or(0, |model| model.assignments().count()) / COPIED_PER_MINUTE + 1
 }
 
 /// A step that leads to a phase; `number` is its name in scripts of release 0.1.
@@ -84,33 +100,49 @@ fn step(to: Phase, number: &str, title: &str, minutes: Option<usize>, actions: V
 fn way_back(cluster: &Cluster<'_>, summary: &str, from: Phase) -> String {
     match &cluster.access.folder {
         Some(folder) => {
-            format!("{summary}: `sh {} 1`, then 2 and 3", operand(&format!("{folder}/rollback.sh")))
+            format!(
+                "{summary}: `sh {} 1`, then the same with 2 and with 3",
+                operand(&format!("{folder}/rollback.sh"))
+            )
         }
         None => format!("{summary}: `kr migrate rollback plan --from {}`", from.name()),
     }
 }
 
+/// Returns the way back from a phase, for a plan without a folder.
+fn rollback_from(from: Phase, effect: &'static str) -> WayBack {
+    let advice =
+        format!("follow `kr migrate rollback plan --from {}`, with the files of this plan", from.name());
+    WayBack::Rollback { advice, effect }
+}
+
+fn guide(position: &str, work: impl Into<String>, clients: &'static str, way_back: WayBack) -> Guide {
+    Guide { position: position.to_owned(), work: work.into(), clients, way_back, ..Guide::default() }
+}
+
 /// Returns step 0: the checks and backups before anything is changed.
 fn prepare(cluster: &Cluster<'_>) -> Step {
     let actions = vec![
-        remark("all brokers run Kafka 3.9.2 or a newer 3.9, with the same inter.broker.protocol.version"),
-        remark(
-            "stop everything that changes topics, ACLs, quotas and brokers: operators, GitOps, Cruise Control, autoscaling",
+        do_before(
+            "make sure that all brokers run Kafka 3.9.2 or a newer 3.9, with the same inter.broker.protocol.version",
         ),
-        remark(
+        do_before(
+            "until the migration is final, stop everything that changes topics, ACLs, quotas and brokers: operators, GitOps, Cruise Control, autoscaling",
+        ),
+        do_before(
             "back up the data directory of one ZooKeeper server, and every server.properties, JAAS file and meta.properties",
         ),
-        remark(match &cluster.access.folder {
+        match &cluster.access.folder {
             Some(folder) => {
-                format!("after a change of the inputs, run `kr migrate prepare {}`", operand(folder))
+                remark(format!("after a change of the inputs, run `kr migrate prepare {}`", operand(folder)))
             }
-            None => format!(
+            None => do_before(format!(
                 "write the files of all phases: `kr migrate config {}` with the options of this plan",
                 option("--out", cluster.directory)
-            ),
-        }),
-        remark(
-            "set org.apache.kafka.metadata.migration=TRACE in the logging configuration of the controllers",
+            )),
+        },
+        do_before(
+            "set org.apache.kafka.metadata.migration=TRACE in the logging configuration that the controllers will use",
         ),
         run("judge check"),
         run("judge dry-run"),
@@ -121,8 +153,10 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
 
     let signals = vec!["no blockers, and every replica in sync".to_owned()];
     let way_back = "not needed: nothing was changed".to_owned();
-    let title = "Check the cluster, and back it up";
+    let title = "Make your backups, and check the cluster";
+    let work = "runs the checks and the dry run, and tests the access to each node. It changes nothing";
     Step {
+        guide: guide("First", work, UNNOTICED, WayBack::Needless),
         signals,
         gate: vec![WAIT_IN_SYNC.to_owned()],
         way_back,
@@ -134,7 +168,7 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
     let id = cluster.model.and_then(|model| model.cluster_id.as_ref()?.as_ref().ok());
     let id = id.map_or_else(|| "\"$(cluster_id)\"".to_owned(), |id| quoted(id));
     let mut actions = vec![
-        cluster.compose_command(Stage::Controllers).unwrap_or_else(|| remark(
+        cluster.compose_command(Stage::Controllers).unwrap_or_else(|| do_before(
             "each controller needs a service, with the JAAS file of the brokers if they have one; a prepared folder has \
         examples in services/",
         )),
@@ -146,7 +180,9 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
         actions.push(cluster.install("set_up", file, &format!(" {id} {version} {}", storage(file))));
     }
     let minutes = Some(cluster.of(Stage::Controllers).count() * RESTART_MINUTES);
+    let work = format!("formats and starts {}", cluster.listed("controller", Stage::Controllers));
     Step {
+        guide: guide("1", work, UNNOTICED, rollback_from(Phase::Controllers, "restarts no broker")),
         signals: vec![
             "the quorum has a leader, and all voters follow".to_owned(),
             "/migration exists, with -1 for every number".to_owned(),
@@ -159,13 +195,17 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
 }
 
 fn brokers(cluster: &Cluster<'_>) -> Step {
-    let partitions = cluster.model.map_or(0, |model| model.assignments().count());
-    let minutes = Some(cluster.roll_minutes() + partitions / COPIED_PER_MINUTE + 1);
-    let title = "Restart brokers in migration mode: the last one starts the copy (D copy, then E hybrid)";
+    let minutes = Some(cluster.roll_minutes() + copy_minutes(cluster.model));
+    let title = "Restart brokers in migration mode, and copy the metadata";
     let mut actions = vec![run(TRY_ZOOKEEPER_SHELL), cluster.require_access(Goal::Brokers, Stage::Migrate)];
     actions.extend(cluster.roll(Goal::Brokers, Stage::Migrate));
     actions.extend(cluster.compose_command(Stage::Migrate));
+
+    let restarts = cluster.restarts("broker", Stage::Migrate);
+    let work = format!("{restarts}. Then KRaft takes over; no leaders are elected during its copy");
+    let rollback = rollback_from(Phase::Brokers, "restarts each broker once");
     Step {
+        guide: guide("2", work, cluster.effect_of_restarts(), rollback),
         signals: vec![
             "the active controller logs \"Completed migration of metadata from ZooKeeper to KRaft\""
                 .to_owned(),
@@ -179,8 +219,8 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
 
 fn dual_write(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![
-        remark("do not format the storage of the brokers: it is used as it is"),
-        remark(
+        caution("do not format the storage of the brokers: it is used as it is"),
+        caution(
             "in KRaft mode, the first subscription of KafkaJS to a topic that does not exist fails: create topics first",
         ),
         cluster.require_access(Goal::DualWrite, Stage::Kraft),
@@ -189,10 +229,14 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
     actions.extend(cluster.roll(Goal::DualWrite, Stage::Kraft));
     actions.extend(cluster.compose_command(Stage::Kraft));
     let minutes = Some(cluster.roll_minutes());
+
+    let work = format!("{}. ZooKeeper still receives every change", cluster.restarts("broker", Stage::Kraft));
+    let rollback = rollback_from(Phase::DualWrite, "restarts each broker twice");
     Step {
+        guide: guide("3", work, cluster.effect_of_restarts(), rollback),
         signals: vec![
             "each restarted broker disappears from /brokers/ids".to_owned(),
-            "clients keep working: producers and consumers reconnect once per restart".to_owned(),
+            "producers and consumers reconnect after each restart".to_owned(),
         ],
         gate: vec![phase(Phase::DualWrite, 5), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()],
         way_back: way_back(cluster, "possible, with two restarts of each broker", Phase::DualWrite),
@@ -202,11 +246,11 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
 
 fn finalize(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![
-        remark(
+        do_before(
             "observe the cluster for some days first: ZooKeeper must stay healthy; do not change versions or brokers, and \
         do not create client metrics subscriptions or group configurations",
         ),
-        remark(
+        caution(
             "POINT OF NO RETURN: after the first of these controllers becomes active, there is no way back",
         ),
     ];
@@ -214,13 +258,22 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
     actions.push(cluster.down_first(Goal::Final, Stage::Finalize));
     for file in cluster.of(Stage::Finalize) {
         let note = format!("{} gets `{}`", super::name(file), cluster.path(file));
-        actions.push(Instruction { diff: Some(file.diff.clone()), ..remark(note) });
+        actions.push(Instruction {
+            diff: Some(file.diff.clone()),
+            role: Role::Install(cluster.path(file)),
+            ..remark(note)
+        });
     }
     // The script finds the active controller at run time, because the plan may be days old.
     actions.push(run(format!("active_last {}", cluster.nodes(Stage::Finalize))));
     actions.extend(cluster.compose_command(Stage::Finalize));
     let minutes = Some(cluster.of(Stage::Finalize).count() * RESTART_MINUTES);
+
+    let work =
+        format!("{}. ZooKeeper receives no more changes", cluster.restarts("controller", Stage::Finalize));
+    let clients = "keep producing and consuming. Changes of topics wait while no controller is active";
     Step {
+        guide: guide("4", work, clients, WayBack::Impossible),
         signals: vec![
             "the active controller logs \"Completing the ZK migration\"".to_owned(),
             "the offset in /migration no longer changes".to_owned(),
@@ -237,16 +290,22 @@ fn clean_up(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![run(REQUIRE_ZOOKEEPER_SHELL)];
     actions.extend(delete_znodes(Goal::CleanUp));
     match cluster.final_compose_file() {
-        Some(note) => actions.push(note),
+        Some(tasks) => actions.extend(tasks),
         None => actions.extend([
-            remark("remove dependencies of the nodes on ZooKeeper, such as Requires=zookeeper.service"),
-            remark("stop ZooKeeper if no one else uses it"),
+            do_after("remove dependencies of the nodes on ZooKeeper, such as Requires=zookeeper.service"),
+            do_after("stop ZooKeeper if no one else uses it"),
         ]),
     }
-    actions.push(remark(format!(
+    actions.push(do_after(format!(
         "list the remaining cleanup and the steps to Kafka 4: `kr migrate post{folder}`"
     )));
+
+    let clients = match cluster.access.compose {
+        Some(_) => "are interrupted when you apply the final file to the brokers",
+        None => "notice nothing, unless they still use ZooKeeper",
+    };
     Step {
+        guide: guide("Last", "deletes /controller and /migration", clients, WayBack::Impossible),
         name: NAME.to_owned(),
         letter: None,
         label: NAME.to_owned(),

@@ -7,9 +7,10 @@
 //! A plan may be days old when it is needed, so gates decide at run time which changes are left to make. A script for a later phase
 //! therefore also works in every earlier one.
 
+use super::guide::Guide;
 use super::{
     Cluster, Instruction, REQUIRE_ZOOKEEPER_SHELL, RESTART_MINUTES, Runbook, Step, TRY_ZOOKEEPER_SHELL,
-    delete_znodes, phase, remark, run, storage,
+    caution, delete_znodes, do_after, phase, remark, run, storage,
 };
 use crate::config::Stage;
 use crate::model::Model;
@@ -52,6 +53,7 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
     };
     for ((step, letter), number) in steps.iter_mut().zip('a'..).zip(1..) {
         step.label = number.to_string();
+        step.guide.position = number.to_string();
         step.name = number.to_string();
         // Release 0.1 named the steps with letters, which now denote phases.
         step.step = letter.to_string();
@@ -61,8 +63,8 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         step.name_in_folder = Some(name);
     }
 
-    let mut notes = vec![
-        "save the output: it has the content of /migration and /controller".to_owned(),
+    let mut cautions = vec![
+        "save the output of the script: it has the content of /migration and /controller".to_owned(),
         "with zookeeper.set.acl, only Kafka's own identity or ZooKeeper's super user may delete these nodes"
             .to_owned(),
         "every partition must be in sync before the controllers stop: no leaders are elected for a while"
@@ -71,17 +73,19 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         quotas of IPv6 addresses"
             .to_owned(),
     ];
-    notes.extend(cluster.missing_credentials());
+    cautions.extend(cluster.missing_credentials());
 
     Ok(Runbook {
         title: "Back to ZooKeeper".to_owned(),
-        notes,
+        cautions,
+        notes: Vec::new(),
         is_measured: cluster.restart_seconds.is_some(),
         variables: cluster.variables(),
         steps,
         script_name: "rollback.sh",
         former_steps: &[],
-    })
+    }
+    .with_commands())
 }
 
 fn step(title: &str, minutes: usize, actions: Vec<Instruction>) -> Step {
@@ -110,7 +114,17 @@ fn to_migration_mode(cluster: &Cluster<'_>) -> Step {
     actions.extend(roll(cluster, Goal::BackToHybrid, Stage::Migrate));
     let signals = vec!["every broker is in /brokers/ids again".to_owned()];
     let gate = vec![pass_gate(Goal::Handover)];
-    Step { signals, gate, ..step("Restart brokers in migration mode", cluster.roll_minutes(), actions) }
+    let work = format!(
+        "{}. It skips a broker that is not in KRaft mode",
+        cluster.restarts("broker", Stage::Migrate)
+    );
+    let guide = Guide { work, clients: cluster.effect_of_restarts(), ..Guide::default() };
+    Step {
+        signals,
+        gate,
+        guide,
+        ..step("Restart brokers in migration mode", cluster.roll_minutes(), actions)
+    }
 }
 
 /// The controllers stop, and a broker becomes the controller unless it still is.
@@ -129,7 +143,12 @@ fn hand_over(cluster: &Cluster<'_>) -> Step {
     actions.extend(delete_znodes(Goal::Handover));
     let signals = vec!["/controller names a broker within seconds".to_owned()];
     let gate = vec![phase(Phase::ZooKeeper, 5)];
+
+    let controllers = cluster.listed("controller", Stage::Controllers);
+    let work = format!("stops {controllers}, and deletes /controller and /migration in ZooKeeper");
+    let clients = "keep producing and consuming. No leaders are elected until a broker takes over";
     Step {
+        guide: Guide { work, clients, ..Guide::default() },
         signals,
         gate,
         ..step("Stop the controllers, and hand over to a broker without a pause", RESTART_MINUTES, actions)
@@ -150,8 +169,9 @@ pub fn needed_epoch(model: &Model) -> Option<i32> {
 
 fn to_zookeeper(cluster: &Cluster<'_>) -> Step {
     let mut actions = roll(cluster, Goal::BackToZooKeeper, Stage::Rollback);
-    actions.push(remark("below Kafka 3.7.1: delete __cluster_metadata-0 on each broker while it is stopped"));
-    actions.push(remark("the next attempt must start with freshly formatted controllers"));
+    actions
+        .push(caution("below Kafka 3.7.1: delete __cluster_metadata-0 on each broker while it is stopped"));
+    actions.push(do_after("the next attempt must start with freshly formatted controllers"));
     actions.extend(
         cluster
             .of(Stage::Controllers)
@@ -160,7 +180,11 @@ fn to_zookeeper(cluster: &Cluster<'_>) -> Step {
     let signals = vec!["the logs of the brokers no longer mention the migration".to_owned()];
     let gate = vec![phase(Phase::ZooKeeper, 5)];
     let way_back = "not needed: this is the state before the migration".to_owned();
+
+    let restarts = cluster.restarts("broker", Stage::Rollback);
+    let work = format!("{restarts}. It skips a broker that is not in migration mode");
     Step {
+        guide: Guide { work, clients: cluster.effect_of_restarts(), ..Guide::default() },
         signals,
         gate,
         way_back,

@@ -73,6 +73,35 @@ pub struct UpgradeStep {
     pub compose_lines: Vec<String>,
     /// Shell commands to run after the edits, in this order.
     pub commands: Vec<String>,
+    /// Aim of a step that changes a service.
+    #[serde(skip)]
+    pub purpose: Option<String>,
+    /// True for the last step, which only says to check again.
+    #[serde(skip)]
+    pub is_repetition: bool,
+    /// Wording for a change that is too simple to need an excerpt of the file.
+    #[serde(skip)]
+    short_form: Option<StepText>,
+}
+
+/// Step as people read it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StepText {
+    /// Instruction, with its commands in backticks.
+    pub advice: String,
+    /// Lines for a file, and then commands after a prompt.
+    pub lines: Vec<String>,
+}
+
+impl UpgradeStep {
+    /// Returns the step as people read it.
+    pub fn text(&self) -> StepText {
+        self.short_form.clone().unwrap_or_else(|| {
+            let edits = if self.compose_lines.is_empty() { &self.settings } else { &self.compose_lines };
+            let commands = self.commands.iter().map(|command| format!("$ {command}"));
+            StepText { advice: self.advice.clone(), lines: edits.iter().cloned().chain(commands).collect() }
+        })
+    }
 }
 
 /// Way of a cluster to Kafka 4.
@@ -122,10 +151,9 @@ impl Route {
             position => format!("Route, {}", position.describe()),
         }];
         for (step, number) in self.steps.iter().zip(1..) {
-            lines.push(format!("{number}. {}", escape(&step.advice)));
-            let edits = if step.compose_lines.is_empty() { &step.settings } else { &step.compose_lines };
-            lines.extend(edits.iter().map(|line| format!("     {}", escape(line))));
-            lines.extend(step.commands.iter().map(|command| format!("   $ {}", escape(command))));
+            let text = step.text();
+            lines.push(format!("{number}. {}", escape(&text.advice)));
+            lines.extend(text.lines.iter().map(|line| format!("     {}", escape(line))));
         }
         lines
     }
@@ -165,6 +193,10 @@ fn step(advice: impl Into<String>) -> UpgradeStep {
     UpgradeStep { advice: advice.into(), ..UpgradeStep::default() }
 }
 
+fn repetition(advice: impl Into<String>) -> UpgradeStep {
+    UpgradeStep { is_repetition: true, ..step(advice) }
+}
+
 fn needs_kafka_3(facts: &Facts<'_>, software: &Software) -> bool {
     software.protocol_line().is_some_and(|line| line < BRIDGE)
         || facts.nodes.iter().any(|node| node.oldest_release().line() < BRIDGE)
@@ -199,7 +231,8 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     steps.push(UpgradeStep { settings: vec![protocol_setting(facts, "3.9")], ..step(raise) });
     let is_option_outdated = facts.release.is_some() && software.line < Some(BRIDGE);
     let option = if is_option_outdated { ", with the new release in --release" } else { "" };
-    steps.push(step(format!("copy the files of the brokers again, and repeat this command{option}")));
+    steps.push(step("copy the files of the brokers to this machine"));
+    steps.push(repetition(format!("repeat this command{option}")));
     steps
 }
 

@@ -1,4 +1,4 @@
-//! Variables and shell functions that the commands of a runbook use, in every output format.
+//! Variables and shell functions that the script of a runbook uses.
 //!
 //! The functions are the same for all clusters and are kept in `shell/`. Only the variables are generated.
 

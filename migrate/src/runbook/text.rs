@@ -6,53 +6,43 @@ use kr_text::escape::escape;
 use kr_text::shell::quoted;
 
 use super::shell::definitions;
-use super::{Runbook, Step};
+use super::{GuideLine, Runbook, Step};
 
-/// The runbook in Markdown, with the changes of every file.
+/// The runbook in Markdown: the steps as a checklist, and then the changes of every file.
 pub fn markdown(runbook: &Runbook) -> String {
-    let mut text = format!("# {}\n\n", plain(&runbook.title));
-    for note in &runbook.notes {
-        let _ = writeln!(text, "- {}", plain(note));
+    let mut text = format!("# {}\n\n{}\n", plain(&runbook.title), runbook.summary());
+    text.push_str(&section("Read first", &runbook.cautions));
+    text.extend(runbook.steps.iter().map(checklist));
+    text.push_str(&section("Notes", &runbook.notes));
+
+    text.push_str("\n## Changes of the files\n");
+    for (path, diff) in runbook.steps.iter().flat_map(Step::files) {
+        let _ = write!(text, "\n- {}\n", code(path));
+        if !diff.is_empty() {
+            let diff: String = diff.lines().map(|line| format!("  {line}\n")).collect();
+            let _ = write!(text, "\n  ```diff\n{diff}  ```\n");
+        }
     }
-    let _ = write!(
-        text,
-        "\nThe commands below use these functions:\n\n```sh\n{}```\n",
-        definitions(&runbook.variables)
-    );
+    text
+}
 
-    for step in &runbook.steps {
-        let time = step.minutes.map_or(String::new(), |minutes| format!(" (estimate: {minutes} min)"));
-        let _ = write!(text, "\n## {}: {}{time}\n\n", step.label, plain(&step.title));
-        for blocker in &step.blockers {
-            let _ = writeln!(text, "- [ ] **solve first:** {}", plain(blocker));
-        }
+/// Returns a list under a heading, or nothing for an empty list.
+fn section(title: &str, items: &[String]) -> String {
+    let list: String = items.iter().map(|item| format!("- {}\n", plain(item))).collect();
+    if list.is_empty() { list } else { format!("\n## {title}\n\n{list}") }
+}
 
-        for action in &step.actions {
-            let _ = match &action.command {
-                Some(command) => writeln!(text, "- [ ] {}", code(command)),
-                None => writeln!(text, "- [ ] {}", plain(action.note.as_deref().unwrap_or_default())),
-            };
-            if let Some(diff) = action.diff.as_ref().filter(|diff| !diff.is_empty()) {
-                let diff: String = diff.lines().map(|line| format!("  {line}\n")).collect();
-                let _ = write!(text, "\n  ```diff\n{diff}  ```\n\n");
-            }
-        }
-
-        let sections =
-            [("Expected result", &step.signals, false), ("Before the next step", &step.gate, true)];
-        for (title, lines, is_command) in sections {
-            if !lines.is_empty() {
-                let _ = write!(text, "\n{title}:\n\n");
-                for line in lines {
-                    let _ = if is_command {
-                        writeln!(text, "- [ ] {}", code(line))
-                    } else {
-                        writeln!(text, "- {}", plain(line))
-                    };
-                }
-            }
-        }
-        let _ = writeln!(text, "\nRollback: {}", plain(&step.way_back));
+fn checklist(step: &Step) -> String {
+    let mut text = format!("\n## {}: {}\n\n", step.position(), plain(&step.heading()));
+    for blocker in &step.blockers {
+        let _ = writeln!(text, "- [ ] **Solve first:** {}", plain(blocker));
+    }
+    for line in step.guide_lines(true) {
+        let _ = match line {
+            GuideLine::Fact(label, message) => writeln!(text, "- **{label}:** {}", plain(&message)),
+            GuideLine::Task(label, message) => writeln!(text, "- [ ] **{label}:** {}", plain(&message)),
+            GuideLine::Command(command) => writeln!(text, "- [ ] **Run:** {}", code(&command)),
+        };
     }
     text
 }
@@ -85,7 +75,7 @@ fn code(command: &str) -> String {
 pub fn script(runbook: &Runbook) -> String {
     let mut text =
         format!("#!/bin/sh\n# {}. Run one step at a time: sh FILE STEP\n", comment(&runbook.title));
-    for note in &runbook.notes {
+    for note in runbook.cautions.iter().chain(&runbook.notes) {
         let _ = writeln!(text, "# - {}", comment(note));
     }
     // Without the trap, bash continues after Ctrl-C if the running command handles the signal.

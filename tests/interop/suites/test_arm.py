@@ -33,6 +33,6 @@ class Arm(ProjectTest):
         example = (ROOT / "README.md").read_text().split("kr dev up -d\n")[1].split("```")[0]
         # Under qemu, a program cannot start itself again, so the shell puts it in the background.
         start = "mkfifo ready; kr dev up --port 0 --ephemeral --ready-fd 3 3>ready & trap 'kill $! || true' ERR; read -r _ <ready"
-        commands = [*example.splitlines(), "kr dev down"]
+        commands = [*re.findall(r"^\$ (.*)", example, re.MULTILINE), "kr dev down"]
         output = self.project.type(start, *commands, "wait", f"rm -r {self.project.state}/*")
         self.assert_all_in(output, "created\n", "1 record written\n", "\norder-1\n", 'cluster "dev" was')

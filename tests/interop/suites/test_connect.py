@@ -120,8 +120,8 @@ class Workers:
     def find_failure_in_every_view(self):
         self.assertRegex(self.kr("connect", "list"), "archive +sink +failed +0/1 +NoSuchFileException.*\n.*lines in +source +running")
         self.assertIn("Caused by: java.nio.file.NoSuchFileException", self.kr("connect", "describe", "archive"))
-        self.assertIn("connector archive has failed", self.kr("doctor", code=3))
-        self.assertIn("connector archive has failed", self.kr("explain", "lines", code=3))
+        self.assertIn("Connector archive has failed", self.kr("doctor", code=3))
+        self.assertIn("Connector archive has failed", self.kr("explain", "lines", code=3))
         self.assertIn("connector archive has failed", self.kr("pulse"))
         self.assertRegex(self.kr("pulse", "-o", "prometheus"), 'connector_failed{.*connector="archive"} 1')
         self.kr("wait", "--for", "connector=archive", "--timeout", "1s", code=3)

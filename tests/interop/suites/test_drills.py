@@ -88,7 +88,7 @@ class Drills:
         lower = ("topic", "config", "set", "lowered", "min.insync.replicas=1")
         self.assertEqual(6, at.kr(*lower, check=False).returncode)
         at.kr(*lower, "--yes")
-        self.assertRegex(self.follow("partition explain"), "start broker 3(?s:.*)start broker 4")
+        self.assertRegex(self.follow("partition explain"), "(?i)start broker 3(?s:.*)start broker 4")
         at.start(3, 4)
         at.kr("wait", "--for", "isr-full=pay")
         # As the review has said, this one stays offline.

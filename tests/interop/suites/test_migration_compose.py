@@ -332,7 +332,7 @@ class MigrationSuite(EngineCase):
         self.open_ledger()
 
         blocked = self.prepare("--zookeeper=localhost:2181", check=False)
-        variables = dict(re.findall(r"(KAFKA_\w+)=(\S+)", blocked))
+        variables = dict(re.findall(r'(KAFKA_\w+): "(\S+)"', blocked))
         self.assertIn("KAFKA_INTER_BROKER_LISTENER_NAME", variables, blocked)
         repair = "".join(f"      {name}: {value}\n" for name, value in variables.items())
         self.edit("      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092\n", repair)

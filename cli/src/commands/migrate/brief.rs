@@ -196,12 +196,10 @@ impl Brief {
             format!("READY: nothing that was examined stands in the way; {}", self.deployment.coverage());
         page.line(match self.obstacle {
             None => &ready,
-            Some(Obstacle::Upgrade) => "NOT READY: the cluster must be upgraded to Kafka 3.9 first",
-            Some(Obstacle::Findings) => "NOT READY: the problems below must be solved first",
             Some(Obstacle::UnreadZookeeper | Obstacle::UnreadFiles) => {
                 "UNKNOWN: the metadata and the configuration files must both be examined first"
             }
-            Some(missing @ (Obstacle::UnknownRelease | Obstacle::UnknownHosts)) => missing.advice(),
+            Some(other) => other.advice(),
         });
 
         let of_severity = |severity| self.risks.iter().filter(move |risk| risk.severity == severity);

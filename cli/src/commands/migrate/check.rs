@@ -7,8 +7,9 @@ use kr_migrate::timeline::Step;
 
 use super::finding::{Finding, MigrationCheckRow, Until, note_skipped};
 use super::folder;
-use super::inputs::{InputArgs, note_assumptions, suggest_repair_of_sample, use_live_properties};
-use super::report::{self, CheckResult, Form};
+use super::inputs::{InputArgs, note_assumptions, use_live_properties};
+use super::readiness::Question;
+use super::report::{self, Form};
 use super::route::note_route;
 use super::source::HEADING;
 use crate::commands::prelude::*;
@@ -32,7 +33,7 @@ The file of --waivers lists accepted findings, each with a reason:
   until = 2027-01-31
 
 Without --properties, the checks use the settings that the brokers of -b or -c report.
-With a folder, the checks judge the files of all phases, and -v lists the checks that were skipped for lack of input.
+With a folder, the checks judge the files of all phases. -v lists the notes, and the checks that were skipped for lack of input.
 dry-run, status, gate, brief, nightly, plan and rehearse take the same inputs and waivers.
 
 Exit code 3 means that a finding has at least the severity of --fail-on.";
@@ -113,25 +114,24 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         !args.only.is_empty() || args.phase.is_some_and(|phase| Step::Finalize <= phase.into());
     let verdict = inputs.verdict_of(&args.selected().collect::<Vec<_>>(), None);
 
-    for target in &args.report {
-        let results = CheckResult::all(args.selected(), &verdict);
-        target.write(&match target.form {
-            Form::Junit => report::junit(&results, args.fail_on),
-            _ => report::markdown(&results),
-        })?;
-    }
+    report::write_checks(&args.report, args.selected(), &verdict, args.fail_on)?;
 
-    let found = Finding::worst_first(verdict.findings.iter());
-    let exit = context.show(&Report::of(found))?;
-    note_skipped(&verdict, context);
-    if args.only.is_empty() {
-        note_assumptions(&inputs, context);
-        note_route(&inputs.route(), context);
+    let mut question = Question::new(&inputs, &verdict, &args.inputs.folder.typed, context);
+    question.shown_from =
+        if args.only.is_empty() { args.fail_on.min(Severity::Warning) } else { Severity::Information };
+    let selected = args.selected().count();
+    let answer =
+        if selected == checks::all().count() { question.answer() } else { question.partial_answer(selected) };
+
+    let exit = context.show_answer(&Report::of(Finding::worst_first(verdict.findings.iter())), &answer)?;
+    if !context.wants_answer() {
+        note_skipped(&verdict, context);
+        if args.only.is_empty() {
+            note_assumptions(&inputs, context);
+            note_route(&inputs.route(), context);
+        }
     }
 
     let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();
-    if fails {
-        suggest_repair_of_sample(&inputs, context);
-    }
     Ok(if fails { Exit::CONDITION } else { exit })
 }

@@ -4,36 +4,41 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
-use kr_migrate::checks;
+use kr_kafka::finding::Severity;
+use kr_migrate::checks::{self, Verdict};
 use kr_migrate::convert::{Conversion, Outcome, convert};
 use kr_migrate::inputs::Inputs;
 use kr_migrate::model::NodeProblem;
-use kr_migrate::runbook::{Route, zookeeper_on_host};
+use kr_migrate::runbook::Route;
 use kr_migrate::timeline::Step;
-use kr_text::shell;
 
-use super::finding::{Finding, SkippedChecks, write_findings};
+use super::finding::{Finding, SkippedChecks};
 use super::folder;
-use super::inputs::{
-    InputArgs, note_assumptions, require_zookeeper, suggest_repair_of_sample, use_live_properties,
-};
-use super::route::write_route;
+use super::inputs::{InputArgs, note_assumptions, require_zookeeper, use_live_properties};
+use super::readiness::Question;
+use super::report::{self, Form};
 use super::source::HEADING;
 use crate::commands::prelude::*;
+use crate::output::answer::{Answer, Block};
 
 declare!("migrate dry-run", selects: Migration, needs: [], rights: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate dry-run --sample
   kr migrate dry-run docker-compose.yml
+  kr migrate dry-run --zookeeper zk1:2181/kafka --report dry-run.md
   kr migrate dry-run --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
   kr migrate dry-run --zk-data /var/lib/zookeeper
   kr migrate dry-run --zk-data /backup/zk1 --chroot /kafka -o json
   kr migrate dry-run --zk-data /backup/zk1 --out dry-run.checkpoint
 
-A file in place of DIR counts as --properties. Without ZooKeeper, only the files are checked.
+A file in place of DIR counts as --properties. Without ZooKeeper, only the files are checked: kr connects to no
+address that it finds in them. -v also shows the warnings, and every step of a long upgrade.
 
 Exit code 3 means that the migration would fail, 1 that ZooKeeper or some of its nodes were not read.";
+
+/// Height of a small terminal. A longer answer shows only the outline of its route.
+const SCREEN_LINES: usize = 24;
 
 /// Arguments of `kr migrate dry-run`.
 #[derive(Debug, Args)]
@@ -47,6 +52,10 @@ pub struct DryRunArgs {
     /// Write the records to a file that kafka-metadata-shell can read
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
+    /// Also write the report of `kr migrate check`: FILE.md as Markdown, FILE.xml for JUnit
+    #[arg(long, value_name = "FILE", value_parser = report::parse(&[Form::Markdown, Form::Junit]))]
+    #[arg(add = Names::Paths)]
+    report: Vec<report::Target>,
 }
 
 /// Outcome of the migration.
@@ -102,8 +111,7 @@ struct DryRun {
 
 impl DryRun {
     /// Summarizes a conversion. Even a complete one ends as blocked if a check blocks it, or as unknown if a node is unreadable.
-    fn of(conversion: &Conversion, inputs: &Inputs, zxid: i64) -> Self {
-        let verdict = &inputs.verdict();
+    fn of(conversion: &Conversion, inputs: &Inputs, verdict: &Verdict, zxid: i64) -> Self {
         let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Kraft).collect();
         let (end, stop) = match (&conversion.outcome, blockers.first()) {
             (Outcome::Complete, None) => match verdict.unread.first() {
@@ -139,8 +147,7 @@ impl DryRun {
     }
 
     /// Summarizes the checks that need no ZooKeeper.
-    fn without_zookeeper(inputs: &Inputs) -> Self {
-        let verdict = &inputs.verdict();
+    fn without_zookeeper(inputs: &Inputs, verdict: &Verdict) -> Self {
         let (end, stop) = match verdict.blockers(Step::Kraft).next() {
             Some(blocker) => (End::Blocked, as_problem(blocker)),
             None => {
@@ -186,7 +193,7 @@ impl DryRun {
     /// Describes the result.
     fn sentence(&self) -> String {
         let [path, why] = [&self.stopped_by, &self.why].map(|part| part.as_deref().unwrap_or_default());
-        let stop = || name_with_slash(path).unwrap_or_else(|| format!("{path} {why}"));
+        let stop = || format!("{path} {why}");
         match self.end {
             End::Complete => "would complete".to_owned(),
             End::SyncFails => format!("would not work: {}, so the controllers would get stuck", stop()),
@@ -204,14 +211,6 @@ fn as_problem(blocker: &checks::Finding) -> NodeProblem {
     NodeProblem { path: symptom.subject.clone(), why }
 }
 
-/// Describes the node of an ACL whose resource has a slash in its name. ZooKeeper stores it below another node.
-fn name_with_slash(path: &str) -> Option<String> {
-    let resource =
-        ["/kafka-acl/", "/kafka-acl-extended/prefixed/"].iter().find_map(|root| path.strip_prefix(root))?;
-    let (kind, name) = resource.split_once('/').filter(|(_, name)| name.contains('/'))?;
-    Some(format!("an ACL names the {} \"{name}\", with a slash", kind.to_lowercase()))
-}
-
 impl Item for DryRun {
     const KIND: &'static str = "kr.migrate.dry-run/v1";
 
@@ -222,16 +221,6 @@ impl Item for DryRun {
             } else {
                 page.fields([("migration", run.sentence())]);
             }
-
-            write_findings("Solve first", run.blockers.iter(), page);
-            write_route(&run.route, page);
-            if !run.warnings.is_empty() {
-                page.heading("Skipped or guessed");
-            }
-            for warning in &run.warnings {
-                page.line(warning);
-            }
-            SkippedChecks::write(&run.skipped, page);
         }
     }
 
@@ -245,31 +234,35 @@ published!(DryRun, "migrate dry-run");
 /// Runs `kr migrate dry-run`.
 pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut inputs = args.inputs.read(context).await?;
-    if inputs.zookeeper.is_none() && !inputs.properties.is_empty() && args.out.is_none() {
-        return check_files(&args.inputs, &inputs, context);
+    let has_only_files = inputs.zookeeper.is_none() && !inputs.properties.is_empty() && args.out.is_none();
+    use_live_properties(&mut inputs, context);
+    let verdict = inputs.verdict();
+
+    let (run, conversion) = if has_only_files {
+        (DryRun::without_zookeeper(&inputs, &verdict), None)
+    } else {
+        let (source, model) = require_zookeeper(&inputs)?;
+        let conversion = convert(model, &inputs.settings);
+        (DryRun::of(&conversion, &inputs, &verdict, source.zxid), Some(conversion))
+    };
+    report::write_checks(&args.report, checks::all(), &verdict, Severity::Blocker)?;
+
+    let mut question = Question::new(&inputs, &verdict, &args.inputs.folder.typed, context);
+    question.shown_from = Severity::Error;
+    let mut answer = answer(&question, &run, conversion.as_ref(), &inputs);
+    if context.wants_details() {
+        add_details(&run, &mut answer);
+    } else if answer.line_count() > SCREEN_LINES {
+        question.shorten_route(&mut answer);
     }
 
-    use_live_properties(&mut inputs, context);
-    let (source, model) = require_zookeeper(&inputs)?;
-    let conversion = convert(model, &inputs.settings);
-    let run = DryRun::of(&conversion, &inputs, source.zxid);
     let end = run.end;
-    let exit = context.show(&Report::of(vec![run]))?;
+    let exit = context.show_answer(&Report::of(vec![run]), &answer)?;
     note_assumptions(&inputs, context);
-    if let Some(path) = &args.out {
+    if let Some((path, conversion)) = args.out.as_ref().zip(conversion) {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
         fs::write(path, conversion.checkpoint(&inputs.settings)).map_err(failed)?;
         context.note(&format!("records written to {}", path.display()));
-    }
-    if end != End::Complete {
-        suggest_repair_of_sample(&inputs, context);
-    }
-    if !inputs.is_sample && inputs.folder.is_none() && inputs.log.is_none() {
-        let when = if end == End::Complete { "next" } else { "after these changes" };
-        context.note(&format!(
-            "hint: {when}, plan the migration with `kr migrate prepare migration {}`",
-            options_for_prepare(&args.inputs)
-        ));
     }
     Ok(match end {
         End::Complete => exit,
@@ -278,52 +271,39 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     })
 }
 
-/// Returns the typed options that describe the cluster, with a placeholder if the files of the brokers are missing.
-fn options_for_prepare(args: &InputArgs) -> String {
-    const OF_CLUSTER: [&str; 6] = ["zookeeper", "chroot", "address-map", "release", "jaas", "waivers"];
-    let files = &args.properties.node_files;
-    let mut words: Vec<String> = files.iter().map(|file| shell::option("--properties", file)).collect();
-    if files.is_empty() {
-        words.push("--properties FILES".to_owned());
+fn answer(question: &Question<'_>, run: &DryRun, conversion: Option<&Conversion>, inputs: &Inputs) -> Answer {
+    if inputs.has_only_kraft_nodes() {
+        return Answer::new(TextStyle::Plain, "Nothing to migrate: these nodes already use KRaft.");
+    }
+    // A waiver can hide the finding, but Kafka would still stop.
+    if matches!(run.end, End::SyncFails | End::Waits | End::Aborts) && run.blockers.is_empty() {
+        let mut answer = Answer::new(TextStyle::Bad, format!("NOT READY: the migration {}", run.sentence()));
+        answer.next = Some("repair that znode, and run this command again.".to_owned());
+        return answer;
     }
 
-    let typed = &args.folder.typed;
-    for name in typed.names().filter(|name| name.starts_with("zk-") || OF_CLUSTER.contains(name)) {
-        words.extend(typed.get(name).iter().map(|value| shell::option(&format!("--{name}"), value)));
+    let mut answer = question.answer();
+    if !matches!(run.end, End::Waits | End::Aborts) {
+        answer.facts.extend(conversion.map(|conversion| ("To copy", conversion.describe())));
     }
-    words.join(" ")
+    if !inputs.has_begun() {
+        answer.facts.push(("Duration", inputs.describe_duration()));
+    }
+    answer
 }
 
-/// Shows the blockers in the files of the nodes, and the command that also converts the metadata.
-fn check_files(args: &InputArgs, inputs: &Inputs, context: &mut Context) -> Result<Exit, CliError> {
-    let run = DryRun::without_zookeeper(inputs);
-    let exit = if run.end == End::Blocked { Exit::CONDITION } else { Exit::FAILED };
-    let has_changes = run.end == End::Blocked || !run.route.steps.is_empty();
-    context.show(&Report::of(vec![run]))?;
-    note_assumptions(inputs, context);
-
-    let words: Vec<String> = match &inputs.folder {
-        Some(folder) => vec![shell::word(&folder.path.display().to_string())],
-        None => args
-            .properties
-            .node_files
-            .iter()
-            .map(|file| format!("--properties {}", shell::word(file)))
-            .collect(),
-    };
-    let files = words.join(" ");
-    context
-        .note(&format!("hint: `kr migrate check {files}` also shows the warnings, and needs no ZooKeeper"));
-    let zookeeper =
-        zookeeper_on_host(&inputs.properties).map_or("HOST:PORT".to_owned(), |servers| shell::word(&servers));
-    context.note(&format!(
-        "hint: `kr migrate dry-run {files} --zookeeper {zookeeper}` also converts the metadata"
-    ));
-
-    let folder = if inputs.folder.is_some() { "" } else { "migration " };
-    let when = if has_changes { "after these changes" } else { "next" };
-    context.note(&format!(
-        "hint: {when}, plan the migration with `kr migrate prepare {folder}{files} --zookeeper {zookeeper}`"
-    ));
-    Ok(exit)
+/// Adds the records of the conversion, and the znodes that it skips.
+fn add_details(run: &DryRun, answer: &mut Answer) {
+    if run.has_zookeeper {
+        let types: Vec<String> =
+            run.record_types.iter().map(|(name, count)| format!("{count} {name}")).collect();
+        answer
+            .facts
+            .push(("Records", format!("{} as of zxid 0x{:x}: {}", run.records, run.zxid, types.join(", "))));
+    }
+    if !run.warnings.is_empty() {
+        let mut block = Block::new("Note", TextStyle::Plain, "Kafka would skip or guess some values.", None);
+        run.warnings.iter().for_each(|warning| block.push_text(warning));
+        answer.blocks.push(block);
+    }
 }

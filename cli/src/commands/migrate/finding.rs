@@ -169,12 +169,6 @@ impl Item for Finding {
             ],
         );
         page.table_or(&table, NO_PROBLEMS);
-        let has_problems = shown.iter().any(|row| row.first.severity > Severity::Information);
-        let has_only_information = !shown.is_empty() && !has_problems;
-        if has_only_information {
-            page.gap();
-            page.line(NO_PROBLEMS);
-        }
 
         let waived = items.iter().filter(|finding| finding.waived.is_some()).count();
         if waived > 0 {
@@ -182,10 +176,6 @@ impl Item for Finding {
         }
         for (check, count) in rows_per_check.iter().filter(|(_, count)| **count > SHOWN) {
             page.line(&format!("{check}: {} more; show them with -o json", count - SHOWN));
-        }
-
-        if has_problems {
-            write_fixes(&rows, page);
         }
     }
 
@@ -195,20 +185,6 @@ impl Item for Finding {
 }
 
 published!(Finding, "migrate check");
-
-/// Writes the distinct fixes of each check.
-fn write_fixes(rows: &[FindingRow<'_>], page: &mut Page) {
-    let mut fixes_by_check: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
-    for FindingRow { first, .. } in rows {
-        fixes_by_check.entry((first.check, first.title)).or_default().insert(first.fix);
-    }
-
-    page.heading("What to do");
-    for ((check, title), fixes) in fixes_by_check {
-        page.line(&format!("{check}  {title}"));
-        fixes.iter().for_each(|fix| page.line(&format!("     {fix}")));
-    }
-}
 
 /// Writes findings with their remedies under a heading. Writes nothing if there are none.
 pub(super) fn write_findings<'a>(

@@ -1,17 +1,23 @@
 //! `kr migrate gate`: decides whether a step of a migration or a rollback, or its change to one node, is safe now.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Input, closes_gate};
+use kr_migrate::checks::closes_gate;
 use kr_migrate::phase::{
-    self, Answer, Condition, Decision, Facts, Goal, IMPOSSIBLE_AFTERWARDS, Request, Subject, assess,
+    self, Condition, Decision, Facts, Goal, IMPOSSIBLE_AFTERWARDS, Request, Subject, assess,
 };
 use kr_text::causes::with_causes;
+use kr_text::list::comma_separated;
 
-use super::finding::{Finding, SkippedChecks, write_findings};
+use super::answer::{finding_blocks, not_checked};
+use super::finding::{Finding, SkippedChecks};
 use super::inputs::InputArgs;
+use super::runbook::script_step;
 use super::state::StatePoller;
 use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
+use crate::output::answer::{Answer, Block, sentence};
 use crate::output::severity::severity_parser;
 
 declare!(
@@ -30,11 +36,12 @@ declare!(
 
 const HELP: &str =
     "A condition that cannot be checked counts as failed. The check needs ZooKeeper, a broker and the controllers, and for
-the last two phases the metadata log. It takes the same inputs as `kr migrate check` and names the checks that it had to
-skip. With --properties, it checks the configuration of the nodes. With --logs, it also finds the faults that Kafka
+the last two phases the metadata log. It takes the same inputs as `kr migrate check` and names what it could not
+check. With --properties, it checks the configuration of the nodes. With --logs, it also finds the faults that Kafka
 writes only to the logs of its nodes. Findings do not close the gates of a rollback and of the clean-up.
 
 The generated scripts ask with --node before every change. The answer is GO, DONE if the node needs no change, or NO-GO.
+Add -v to list the conditions that hold, too.
 
 Examples:
   kr migrate gate brokers migration
@@ -193,11 +200,6 @@ struct Gate {
     /// Checks whose input was not given.
     skipped: Vec<SkippedChecks>,
     #[serde(skip)]
-    fail_on: Severity,
-    /// True if the files of the nodes matter, but were not read.
-    #[serde(skip)]
-    lacks_properties: bool,
-    #[serde(skip)]
     verdict: String,
 }
 
@@ -208,8 +210,8 @@ impl Gate {
         let verdict = decision.verdict(request);
 
         let mut gate = Self {
-            is_go: decision.answer == Answer::Go,
-            is_done: decision.answer == Answer::Done,
+            is_go: decision.answer == phase::Answer::Go,
+            is_done: decision.answer == phase::Answer::Done,
             phase: goal.phase().name(),
             conditions: decision.conditions,
             active_controller: decision.active_controller,
@@ -220,8 +222,6 @@ impl Gate {
             },
             findings: Vec::new(),
             skipped: Vec::new(),
-            fail_on: request.fail_on,
-            lacks_properties: false,
             verdict,
         };
         // The results of the checks count up to the last step of the goal. Errors are listed even if they close no gate.
@@ -229,10 +229,70 @@ impl Gate {
             let min_severity = request.fail_on.min(Severity::Error);
             gate.findings = checks.at_least(min_severity, last_step).map(Finding::from).collect();
             gate.skipped = SkippedChecks::of(checks, last_step);
-            gate.lacks_properties = checks.lacks(Input::Properties);
         }
         gate
     }
+
+    /// Returns the verdict with its reasons. Scripts read the only line that starts with `GO`, `DONE` or `NO-GO`.
+    fn answer(&self, request: &Request, facts: &Facts, is_detailed: bool) -> Answer {
+        let style = if self.is_go || self.is_done { TextStyle::Good } else { TextStyle::Bad };
+        let mut answer = Answer::new(style, &self.verdict);
+        answer.blocks.extend(
+            self.conditions_with(Some(false)).map(|failed| condition_block("Failed", TextStyle::Bad, failed)),
+        );
+
+        if let (Some(checks), Some(last_step)) = (&facts.verdict, request.goal.last_step()) {
+            let findings = checks.at_least(request.fail_on.min(Severity::Error), last_step);
+            let (closing, others): (Vec<_>, Vec<_>) = findings
+                .partition(|finding| closes_gate(finding.check.id, finding.severity(), request.fail_on));
+            if !others.is_empty() {
+                let ids =
+                    comma_separated(others.iter().map(|finding| finding.check.id).collect::<BTreeSet<_>>());
+                answer.remarks.push(format!("Errors of {ids} close the gate only with --fail-on error."));
+            }
+            answer.blocks.extend(finding_blocks(closing.into_iter().chain(others), is_detailed));
+            answer.not_checked = not_checked(checks, last_step, is_detailed);
+        }
+
+        answer.blocks.extend(self.unknown_blocks());
+        if is_detailed {
+            answer.blocks.extend(
+                self.conditions_with(Some(true))
+                    .map(|passed| condition_block("Passed", TextStyle::Good, passed)),
+            );
+        }
+
+        if !self.impossible_afterwards.is_empty() {
+            let title = "Once a controller without the migration flag is active, these are impossible:";
+            let mut block = Block::new("Caution", TextStyle::Warning, title, None);
+            self.impossible_afterwards.iter().for_each(|what| block.push_text(format!("- {what}")));
+            answer.blocks.push(block);
+        }
+        answer
+    }
+
+    fn conditions_with(&self, holds: Option<bool>) -> impl Iterator<Item = &Condition> {
+        self.conditions.iter().filter(move |condition| condition.holds == holds)
+    }
+
+    /// Returns one block for each reason why conditions could not be checked.
+    fn unknown_blocks(&self) -> impl Iterator<Item = Block> {
+        let mut by_reason = BTreeMap::new();
+        for Condition { check, what, seen, .. } in self.conditions_with(None) {
+            let title = sentence(&format!("not checked, which counts as failed ({seen}):"));
+            let block =
+                by_reason.entry(seen).or_insert_with(|| Block::new("Unknown", TextStyle::Bad, &title, None));
+            block.push_text(format!("- {what}  [{check}]"));
+        }
+        by_reason.into_values()
+    }
+}
+
+fn condition_block(label: &str, style: TextStyle, condition: &Condition) -> Block {
+    let mut block =
+        Block::new(label, style, &format!("Required: {}.", condition.what), Some(condition.check));
+    block.push_sentence(&format!("found: {}", condition.seen));
+    block
 }
 
 impl Item for Gate {
@@ -254,28 +314,7 @@ impl Item for Gate {
                 ],
             );
             page.table(&table);
-
-            let findings_that_close = |closes: bool| {
-                gate.findings
-                    .iter()
-                    .filter(move |row| closes_gate(row.check, row.severity, gate.fail_on) == closes)
-            };
-            write_findings("Solve first", findings_that_close(true), page);
-            write_findings(
-                "Errors, which close the gate only with --fail-on error",
-                findings_that_close(false),
-                page,
-            );
-            SkippedChecks::write(&gate.skipped, page);
-            if !gate.impossible_afterwards.is_empty() {
-                page.heading("Impossible after the first controller without this flag becomes active");
-                gate.impossible_afterwards.iter().for_each(|what| page.line(what));
-            }
-
             page.gap();
-            if gate.is_go && gate.lacks_properties {
-                page.line("The configuration of the nodes was not checked: add --properties.");
-            }
             page.line(&gate.verdict);
         }
     }
@@ -318,7 +357,16 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
 
     let gate = Gate::of(decision, &request, &facts);
     let is_open = gate.is_go || gate.is_done;
-    let exit = context.show(&Report::of(vec![gate]))?;
+    let mut answer = gate.answer(&request, &facts, context.wants_details());
+    answer.next = match &args.inputs.open_folder {
+        // A script asks about single nodes, and gives its own advice.
+        _ if request.subject.is_some() => None,
+        _ if !is_open => Some("solve these problems, then run this command again".to_owned()),
+        Some(open) if gate.is_go => Some(script_step(&open.folder.path, goal)),
+        _ => None,
+    };
+
+    let exit = context.show_answer(&Report::of(vec![gate]), &answer)?;
     Ok(if is_open { exit } else { Exit::CONDITION })
 }
 

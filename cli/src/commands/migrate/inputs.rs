@@ -219,15 +219,12 @@ pub(super) fn require_zookeeper(inputs: &Inputs) -> Result<(&Dump, &Model), CliE
     inputs.zookeeper.as_ref().map(|(dump, model)| (dump, model)).ok_or_else(source::not_specified)
 }
 
-/// Prints the next step in the repair of the sample. Prints nothing for a real cluster.
-pub(super) fn suggest_repair_of_sample(inputs: &Inputs, context: &mut Context) {
-    if inputs.is_sample {
-        context.note(&sample::repair_hint(inputs.folder.as_ref().map(|folder| folder.path.as_path())));
-    }
-}
-
-/// Notes the facts that a result takes for granted.
+/// Notes the facts that a result takes for granted, unless an answer has named them.
 pub(super) fn note_assumptions(inputs: &Inputs, context: &mut Context) {
+    if context.wants_answer() {
+        return;
+    }
+
     match inputs.facts().release_evidence() {
         ReleaseEvidence::Known => {}
         ReleaseEvidence::Image(image) => {

@@ -2,6 +2,7 @@
 //! a cluster.
 
 mod access;
+mod answer;
 mod brief;
 mod check;
 mod config;
@@ -21,6 +22,7 @@ mod plan;
 mod post;
 mod prepare;
 mod properties;
+mod readiness;
 mod recovery;
 mod rehearsal_error;
 mod rehearse;
@@ -142,12 +144,13 @@ impl MigrateCommand {
             Self::DryRun(args) if args.sample => return args.inputs.use_sample(context),
             Self::Check(check::CheckArgs { inputs, .. })
             | Self::DryRun(dry_run::DryRunArgs { inputs, .. })
-                if inputs.folder.is_node_file() =>
+                if inputs.folder.node_files().is_some() =>
             {
-                inputs
-                    .properties
-                    .node_files
-                    .extend(inputs.folder.path.take().map(|path| path.display().to_string()));
+                if let Some(file) = inputs.folder.node_files() {
+                    inputs.folder.path = None;
+                    inputs.folder.typed.push("properties", file.clone());
+                    inputs.properties.node_files.push(file);
+                }
                 return Ok(());
             }
             Self::Check(args) => (&mut args.inputs, None, Reach::AsPrepared),

@@ -6,19 +6,20 @@ use kr_migrate::compose::ComposeProject;
 use kr_migrate::config::Files;
 use kr_migrate::inputs::Inputs;
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{Access, Cluster, Runbook, plan};
+use kr_migrate::runbook::{Access, Cluster, Runbook, plan, reached};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
 use kr_migrate::timeline::Step;
+use kr_text::shell::operand;
 
 use super::access::AccessArgs;
+use super::answer::{finding_blocks, route_blocks};
 use super::config::create_files;
 use super::evidence::one_log_at_a_time;
 use super::folder::{Folder, without_folder};
 use super::inputs::InputArgs;
 use super::nodes::request_nodes_or_warn;
-use super::route::note_route;
-use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
+use super::runbook::{Circumstances, RunbookArgs, ShowArgs, show, without_controllers};
 use crate::commands::prelude::*;
 
 declare!("migrate plan", selects: Migration, needs: [], rights: []);
@@ -64,10 +65,36 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
         ),
     };
     let runbook = planner.plan(&inputs, &verdict);
-    let exit = show(&runbook, &args.show, context)?;
-    note_route(&inputs.route(), context);
     let is_blocked = runbook.steps.iter().any(|step| !step.blockers.is_empty());
+
+    let route = inputs.route();
+    let mut obstacles = finding_blocks(verdict.blockers(Step::Later), context.wants_details());
+    obstacles.extend(route_blocks(&route));
+    let folder = inputs.folder.as_ref().map(|folder| folder.path.as_path());
+    let circumstances = Circumstances { folder, obstacles, next: next_instead_of_start(&inputs, is_blocked) };
+
+    let exit = show(runbook, circumstances, &args.show, context)?;
+    if !context.wants_answer() {
+        route.lines().iter().for_each(|line| context.note(line));
+    }
     Ok(if is_blocked { Exit::CONDITION } else { exit })
+}
+
+/// Returns the advice for a migration that cannot begin yet, or that has begun.
+fn next_instead_of_start(inputs: &Inputs, is_blocked: bool) -> Option<String> {
+    let folder = inputs.folder.as_ref().map(|folder| operand(&folder.path.to_string_lossy()));
+    let has_begun = inputs.model().and_then(|model| reached(model, inputs.log.as_ref())).is_some();
+    match folder {
+        Some(folder) if has_begun => Some(format!("`kr migrate status {folder}` names the step that is due")),
+        Some(folder) if is_blocked => {
+            Some(format!("solve the blockers, then run `kr migrate prepare {folder}`"))
+        }
+        None if is_blocked => Some("solve the blockers, then run this command again".to_owned()),
+        None if has_begun => {
+            Some("`kr migrate status` with these inputs names the step that is due".to_owned())
+        }
+        _ => None,
+    }
 }
 
 /// Files and credentials from which the runbooks of a cluster are made.

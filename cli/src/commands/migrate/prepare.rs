@@ -5,6 +5,7 @@ use std::path::Path;
 
 use kr_client::file_lock::UpdateLock;
 use kr_kafka::finding::Severity;
+use kr_migrate::checks::Verdict;
 use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, override_path};
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::deployment::Deployment;
@@ -20,15 +21,16 @@ use super::brief::Brief;
 use super::config::{ControllerLayoutArgs, contents, create_files};
 use super::finding::Finding;
 use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, Reach, select_brokers};
-use super::inputs::{InputArgs, note_assumptions, suggest_repair_of_sample};
+use super::inputs::{InputArgs, note_assumptions};
 use super::machines::MachineArgs;
 use super::plan::Planner;
 use super::properties::open_node;
-use super::route::write_route_unless_ready;
+use super::readiness::Question;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
 use super::source::HEADING;
 use crate::commands::prelude::*;
+use crate::output::answer::sentence;
 
 declare!("migrate prepare", selects: Migration, needs: [], rights: []);
 
@@ -103,36 +105,38 @@ struct PreparedFolder {
     obstacle: Option<Obstacle>,
 }
 
+impl PreparedFolder {
+    fn facts(&self) -> Vec<(&'static str, String)> {
+        let for_deployment = if self.deployment == Deployment::Compose { FINAL_FILE } else { SERVICES };
+        let nodes = if self.has_begun {
+            "; the files of the nodes are unchanged, because the migration has begun"
+        } else {
+            " and the files of each phase"
+        };
+
+        let files = [PLAN, ROLLBACK, BRIEF, for_deployment].join(", ");
+        let mut facts =
+            vec![("Voters", self.voters.clone()), ("Folder", format!("{} has {files}{nodes}", self.folder))];
+        if !self.compared_brokers.is_empty() {
+            facts.push((
+                "Compared",
+                format!("with the running brokers {}", comma_separated(&self.compared_brokers)),
+            ));
+        }
+        facts
+    }
+}
+
 impl Item for PreparedFolder {
     const KIND: &'static str = "kr.migrate.prepare/v1";
 
     fn write(items: &[Self], page: &mut Page) {
         for item in items {
-            let nodes =
-                if item.has_begun { "unchanged, because the migration has begun" } else { "for each phase" };
-            let compared = match &item.compared_brokers[..] {
-                [] => "no running broker; the gates do that before each restart".to_owned(),
-                ids => format!("the running brokers {}", comma_separated(ids)),
-            };
-            let for_deployment = if item.deployment == Deployment::Compose { FINAL_FILE } else { SERVICES };
-            page.fields([
-                ("folder", item.folder.clone()),
-                ("controllers", item.voters.clone()),
-                ("node files", nodes.to_owned()),
-                ("compared with", compared),
-                ("other files", [PLAN, ROLLBACK, BRIEF, for_deployment].join(", ")),
-            ]);
-            if !item.findings.is_empty() {
-                page.gap();
-                Finding::write(&item.findings, page);
-            }
-            write_route_unless_ready(&item.route, item.verdict, page);
+            page.fields(item.facts());
             page.gap();
-            let ready = format!(
-                "READY: nothing that was examined stands in the way; {}; continue with {PLAN} in the folder",
-                item.deployment.coverage()
-            );
-            page.line(item.obstacle.map_or(&ready, |obstacle| obstacle.advice()));
+            Finding::write(&item.findings, page);
+            page.gap();
+            page.line(item.obstacle.map_or("READY", Obstacle::advice));
         }
     }
 
@@ -243,7 +247,7 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
         is_sample: inputs.is_sample,
         obstacle,
     };
-    show(prepared, &inputs, context)
+    show(prepared, &inputs, &verdict, context)
 }
 
 /// Stores the options in the folder, with the changes that later runs need.
@@ -269,17 +273,27 @@ fn compared_brokers(inputs: &Inputs) -> Vec<i32> {
 }
 
 /// Shows a prepared folder with its notes, and returns the exit code.
-fn show(prepared: PreparedFolder, inputs: &Inputs, context: &mut Context) -> Result<Exit, CliError> {
+fn show(
+    prepared: PreparedFolder,
+    inputs: &Inputs,
+    verdict: &Verdict,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     // The verdict itself names a missing fact.
     if prepared.verdict != Readiness::Unknown {
         note_assumptions(inputs, context);
     }
 
+    let mut question = Question::new(inputs, verdict, &OptionValues::default(), context);
+    question.obstacle = prepared.obstacle;
+    let mut answer = question.answer();
+    answer.facts.extend(prepared.facts());
     let is_ready = prepared.verdict == Readiness::Ready;
-    let exit = context.show(&Report::of(vec![prepared]))?;
-    if !is_ready {
-        suggest_repair_of_sample(inputs, context);
+    if is_ready {
+        answer.remarks.push(sentence(prepared.deployment.coverage()));
     }
+
+    let exit = context.show_answer(&Report::of(vec![prepared]), &answer)?;
     Ok(if is_ready { exit } else { Exit::CONDITION })
 }
 

@@ -40,7 +40,7 @@ impl Form {
 /// File of a report.
 #[derive(Clone, Debug)]
 pub(super) struct Target {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     /// Format of the report.
     pub(super) form: Form,
 }
@@ -72,6 +72,23 @@ impl Target {
             .and_then(|mut file| file.write_all(text.as_bytes()))
             .map_err(failed)
     }
+}
+
+/// Writes the result of these checks to each file.
+pub(super) fn write_checks(
+    targets: &[Target],
+    checks: impl Iterator<Item = &'static Check>,
+    verdict: &Verdict,
+    fail_on: Severity,
+) -> Result<(), CliError> {
+    if targets.is_empty() {
+        return Ok(());
+    }
+
+    let results = CheckResult::all(checks, verdict);
+    targets.iter().try_for_each(|target| {
+        target.write(&if target.form == Form::Junit { junit(&results, fail_on) } else { markdown(&results) })
+    })
 }
 
 /// Check with its findings.

@@ -15,7 +15,7 @@ use super::folder::{FolderArg, FolderOptions, Reach, without_folder};
 use super::metadata::MetadataArgs;
 use super::plan::Planner;
 use super::properties::PropertiesArgs;
-use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
+use super::runbook::{Circumstances, RunbookArgs, ShowArgs, show, without_controllers};
 use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 
@@ -168,7 +168,8 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         Some(options) => runbook_from_folder(args, options, context).await?,
         None => runbook_from_options(args, context).await?,
     };
-    show(&runbook, &args.show, context)
+    let folder = runbook.variables.access.folder.as_ref().and(args.folder.path.as_deref());
+    show(runbook, Circumstances { folder, ..Circumstances::default() }, &args.show, context)
 }
 
 async fn runbook_from_folder(
@@ -237,7 +238,7 @@ fn runbook_with_losses(
     match log.zip(cluster.model) {
         Some((log, model)) => {
             let lost = only_in_kraft(log, model, settings);
-            runbook.notes.extend(notes_on(&lost));
+            runbook.cautions = [notes_on(&lost), runbook.cautions].concat();
         }
         None => {
             let note = "not checked: metadata that exists only in KRaft and would be lost; specify ZooKeeper and --metadata-dir";

@@ -5,16 +5,20 @@ use std::path::{Path, PathBuf};
 
 use kr_kafka::properties::Properties;
 use kr_migrate::config::{Files, Stage, Voter};
-use kr_migrate::runbook::{Runbook, Step, has_only_old_folders, playbook, text};
+use kr_migrate::phase::Goal;
+use kr_migrate::runbook::{GuideLine, Runbook, Step, has_only_old_folders, playbook, text};
 use kr_migrate::state::NODE_WAIT;
 use kr_text::settings_file::SettingsFile;
+use kr_text::shell::operand;
 
 use super::config::ControllerLayoutArgs;
+use super::folder::{PLAN, ROLLBACK};
 use super::machines::MachineArgs;
 use super::metadata::MetadataArgs;
 use super::properties::open_node;
 use super::report::{self, Form};
 use crate::commands::prelude::*;
+use crate::output::answer::{Answer, Block, sentence};
 
 /// Controllers and files of a runbook. Without `--voters`, the controllers of the files or of the running cluster are
 /// used.
@@ -116,20 +120,9 @@ impl Item for Step {
     const KIND: &'static str = "kr.migrate.plan/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        for row in items {
-            let time = row.minutes.map_or(String::new(), |minutes| format!(" (estimate: {minutes} min)"));
-            page.heading(&format!("{}: {}{time}", row.label, row.title));
-            row.blockers.iter().for_each(|blocker| page.line(&format!("  ! {blocker}")));
-            for action in &row.actions {
-                match (&action.note, &action.command) {
-                    (Some(note), _) => page.line(&format!("  - {note}")),
-                    (None, command) => page.line(&format!("  $ {}", command.as_deref().unwrap_or_default())),
-                }
-            }
-            row.signals.iter().for_each(|signal| page.line(&format!("  see: {signal}")));
-            row.gate.iter().for_each(|command| page.line(&format!("  before the next step: $ {command}")));
-            page.line(&format!("  rollback: {}", row.way_back));
-        }
+        let mut answer = Answer::new(TextStyle::Heading, "Steps");
+        answer.blocks.extend(items.iter().map(|step| step_block(step, true)));
+        answer.write(page);
     }
 
     fn name(&self) -> String {
@@ -139,21 +132,119 @@ impl Item for Step {
 
 published!(Step, "migrate plan", "migrate rollback plan");
 
+/// Circumstances in which a runbook is shown.
+#[derive(Default)]
+pub(super) struct Circumstances<'a> {
+    /// Prepared folder, as the user has named it.
+    pub(super) folder: Option<&'a Path>,
+    /// Blockers and upgrades that come before the steps.
+    pub(super) obstacles: Vec<Block>,
+    /// Advice that replaces the command of the first step.
+    pub(super) next: Option<String>,
+}
+
 /// Prints a runbook and writes the reports that were asked for.
-pub(super) fn show(runbook: &Runbook, args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub(super) fn show(
+    mut runbook: Runbook,
+    mut circumstances: Circumstances<'_>,
+    args: &ShowArgs,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let name = runbook.script_name;
+    let script = args.report.iter().find(|target| target.form == Form::Script);
+    let way_to_script = match (circumstances.folder, script) {
+        (Some(folder), _) if folder.join(name).exists() => None,
+        (Some(folder), _) => Some(format!("run `kr migrate prepare {}`", operand(&folder.to_string_lossy()))),
+        (None, Some(script)) => {
+            runbook.use_script(&script.path.to_string_lossy());
+            None
+        }
+        (None, None) => Some(format!("create this plan again with --report {name}")),
+    };
+    if let Some(advice) = way_to_script {
+        runbook.cautions.push(format!("to get the script {name}, {advice}"));
+        circumstances.next.get_or_insert(advice);
+    }
+
     for target in &args.report {
         target.write(&match target.form {
-            Form::Script => text::script(runbook),
-            Form::Playbook => playbook(runbook),
-            _ => text::markdown(runbook),
+            Form::Script => text::script(&runbook),
+            Form::Playbook => playbook(&runbook),
+            _ => text::markdown(&runbook),
         })?;
     }
-    let exit = context.show(&Report::of(runbook.steps.clone()))?;
-    runbook.notes.iter().for_each(|note| context.note(&format!("note: {note}")));
-    if args.report.is_empty() && context.view.format.is_for_people() {
-        context.note(
-            "hint: --report plan.md shows the changes of every file, --report plan.sh writes the commands as a script",
-        );
+
+    // Reports keep the absolute path, because they are read in other directories.
+    if let Some(folder) = circumstances.folder {
+        runbook.use_folder(&folder.to_string_lossy());
+    }
+    let mut answer = runbook_answer(&runbook, circumstances, context.wants_details());
+    if args.report.is_empty() {
+        answer
+            .remarks
+            .push("For a checklist with the changes of every file, add --report plan.md.".to_owned());
+    }
+
+    let exit = context.show_answer(&Report::of(runbook.steps), &answer)?;
+    if !context.wants_answer() {
+        for note in runbook.cautions.iter().chain(&runbook.notes) {
+            context.note(&format!("note: {note}"));
+        }
     }
     Ok(exit)
+}
+
+fn runbook_answer(runbook: &Runbook, circumstances: Circumstances<'_>, is_detailed: bool) -> Answer {
+    let mut answer = if runbook.steps.iter().all(|step| step.blockers.is_empty()) {
+        Answer::new(TextStyle::Heading, runbook.summary())
+    } else {
+        Answer::new(TextStyle::Bad, format!("NOT READY. After the blockers: {}", runbook.summary()))
+    };
+
+    answer.blocks = circumstances.obstacles;
+    if let Some((first, others)) = runbook.cautions.split_first() {
+        let mut block = Block::new("Note", TextStyle::Warning, &sentence(first), None);
+        others.iter().for_each(|caution| block.push_sentence(caution));
+        answer.blocks.push(block);
+    }
+    answer.blocks.extend(runbook.steps.iter().map(|step| step_block(step, is_detailed)));
+
+    answer.remarks.extend(runbook.notes.iter().map(|note| sentence(note)));
+    let first_command = runbook.steps.first().map(|step| format!("`{}`", step.command()));
+    answer.next = circumstances.next.or(first_command);
+    answer
+}
+
+fn step_block(step: &Step, is_detailed: bool) -> Block {
+    let mut block = Block::new(step.position(), TextStyle::Heading, &step.heading(), None);
+    if is_detailed {
+        step.blockers.iter().for_each(|blocker| block.push_field("Blocked", blocker));
+    } else if !step.blockers.is_empty() {
+        block.push_field("Blocked", "solve the blockers above first");
+    }
+
+    for line in step.guide_lines(is_detailed) {
+        match line {
+            GuideLine::Fact(name, message) | GuideLine::Task(name, message) => {
+                block.push_field(name, &message)
+            }
+            GuideLine::Command(command) => block.push_command(command),
+        }
+    }
+    block
+}
+
+/// Returns the advice to take a step with the scripts of a folder.
+pub(super) fn script_step(folder: &Path, goal: Goal) -> String {
+    let [plan, rollback] = [PLAN, ROLLBACK].map(|name| operand(&folder.join(name).to_string_lossy()));
+    match goal {
+        Goal::Controllers => format!("run `sh {plan} zookeeper`, then `sh {plan} controllers`"),
+        Goal::Brokers | Goal::DualWrite | Goal::CleanUp => format!("run `sh {plan} {}`", goal.name()),
+        Goal::Final => {
+            format!("after some days without problems, run `sh {plan} final`: there is no way back")
+        }
+        Goal::BackToHybrid => format!("run `sh {rollback} 1`"),
+        Goal::Handover => format!("run `sh {rollback} 2`"),
+        Goal::BackToZooKeeper => format!("finish the rollback: run `sh {rollback} 3`"),
+    }
 }

@@ -90,14 +90,13 @@ pub(super) fn inputs_in(folder: &Path) -> [(&'static str, PathBuf); 2] {
 }
 
 /// Returns the next step in the repair of the sample: of its copy in a folder, or else of the embedded one.
-pub(super) fn repair_hint(folder: Option<&Path>) -> String {
+pub(super) fn repair_advice(folder: Option<&Path>) -> String {
     match folder {
         Some(folder) => format!(
-            "hint: edit the sample as {} describes, then run `kr migrate prepare {}`",
+            "edit the sample as {} describes, then run `kr migrate prepare {}`",
             folder.join(DIRECTORY).join(README.name).display(),
             operand(&folder.display().to_string()),
         ),
-        None => "hint: to get a copy of the sample that you can repair, run `kr migrate prepare --sample`"
-            .to_owned(),
+        None => "`kr migrate prepare --sample` writes a copy of the sample that you can repair.".to_owned(),
     }
 }

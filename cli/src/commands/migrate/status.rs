@@ -1,27 +1,26 @@
 //! `kr migrate status`: shows the phase of a migration, the next step and problems.
 
-use std::path::Path;
 use std::time::Duration;
 
 use kr_migrate::inputs::{Inputs, is_upgrade_due};
 use kr_migrate::phase::{
-    self, Assessment, DualWrite, Facts, Goal, Trouble, assess, awaited_step, is_all_clear, is_phase_reached,
-    obstacle_to_phase,
+    self, Assessment, DualWrite, Facts, Trouble, Urgency, assess, awaited_step, is_all_clear,
+    is_phase_reached, obstacle_to_phase,
 };
-use kr_migrate::runbook::Route;
+use kr_migrate::runbook::{Route, RoutePosition};
 use kr_migrate::source::kafka::Mode;
 use kr_migrate::timeline::{Phase, Step};
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
-use kr_text::shell::operand;
 use tokio::time::Instant;
 
+use super::answer::{not_checked, route_blocks};
 use super::finding::SkippedChecks;
-use super::folder::{PLAN, ROLLBACK};
 use super::inputs::InputArgs;
-use super::route::write_route;
+use super::runbook::script_step;
 use super::state::StatePoller;
 use crate::commands::prelude::*;
+use crate::output::answer::{Answer, Block, sentence};
 
 declare!("migrate status", selects: Migration, needs: [], rights: []);
 
@@ -41,6 +40,8 @@ Examples:
 
 Exit code 3 means that there is an alarm, that the migration is stuck, that no broker or no controller is in service, or
 that the phase of --wait was not reached in time (5 minutes, unless --timeout is given).
+
+Add -v to list the nodes and the evidence for the phase.
 
 The copy phase is very short, so --wait copy also accepts a later phase.
 With --controllers, --wait also requires an active controller and responsive followers. It continues through an outage
@@ -99,9 +100,13 @@ impl NodeRow {
     }
 }
 
-fn write_trouble(trouble: &Trouble, page: &mut Page) {
-    page.line(&format!("{} {}: {}", trouble.urgency.name().to_uppercase(), trouble.check, trouble.what));
-    page.line(&format!("  {}", trouble.remedy));
+/// Scripts of prepared folders search for lines that start like `ALARM M14:`, and show one more line.
+fn trouble_block(trouble: &Trouble) -> Block {
+    let label = format!("{} {}:", trouble.urgency.name().to_uppercase(), trouble.check);
+    let style = if trouble.urgency == Urgency::Notice { TextStyle::Warning } else { TextStyle::Bad };
+    let mut block = Block::new(label, style, &sentence(&trouble.what), None);
+    block.push_sentence(trouble.remedy);
+    block
 }
 
 /// State of a migration.
@@ -128,6 +133,8 @@ struct Status {
     evidence: Vec<String>,
     /// Checks whose input was not given.
     skipped: Vec<SkippedChecks>,
+    #[serde(skip)]
+    is_upgrade_due: bool,
 }
 
 impl Status {
@@ -142,9 +149,9 @@ impl Status {
         };
 
         let route = facts.verdict.is_some().then(|| inputs.route());
-        let next = next_step(assessment, route.as_ref(), inputs);
-        let last_step = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
-        let skipped = match (&facts.verdict, last_step) {
+        let is_upgrade_due = route.as_ref().is_some_and(|route| is_upgrade_due(route, assessment));
+        let next = next_step(assessment, is_upgrade_due, inputs);
+        let skipped = match (&facts.verdict, last_step(assessment)) {
             (Some(verdict), Some(last_step)) => SkippedChecks::of(verdict, last_step),
             _ => Vec::new(),
         };
@@ -161,69 +168,98 @@ impl Status {
             nodes: facts.nodes.iter().map(NodeRow::of).collect(),
             evidence: assessment.evidence.clone(),
             skipped,
+            is_upgrade_due,
         }
     }
 
-    /// Writes the phase and the next step, and then the problems, the route, the nodes and the evidence.
-    fn write_one(&self, page: &mut Page) {
-        let phase = match (self.phase, self.name, self.meaning) {
-            (Some(letter), Some(name), Some(meaning)) => format!("{letter} {name}: {meaning}"),
-            _ => "unknown, see below".to_owned(),
+    /// Returns the phase, the problems and the next step. Details are the route and the evidence.
+    fn answer(&self, is_detailed: bool) -> Answer {
+        let mut verdict = match (self.phase, self.name, self.meaning) {
+            (Some(letter), Some(name), Some(meaning)) => format!("Phase {letter} {name}: {meaning}"),
+            _ => "Phase unknown".to_owned(),
         };
-        let or_none = |text: String| if text.is_empty() { "-".to_owned() } else { text };
-        let dual_write = self.dual_write.as_ref().map_or_else(String::new, |dual| {
-            let behind =
-                dual.behind.map_or_else(String::new, |behind| format!(", the log is {behind} ahead"));
-            format!("{} ms ago, up to offset {}{behind}", dual.idle_ms, dual.offset)
-        });
-        page.fields([
-            ("phase", phase),
-            ("next", or_none(self.next.clone())),
-            ("route", self.route.as_ref().map_or("-", |route| route.position.describe()).to_owned()),
-            ("brokers missing", or_none(comma_separated(&self.brokers_to_come))),
-            ("dual write", or_none(dual_write)),
-        ]);
-
-        for trouble in &self.troubles {
-            page.gap();
-            write_trouble(trouble, page);
+        let problems = self.troubles.iter().filter(|trouble| trouble.urgency != Urgency::Notice).count();
+        if problems > 0 {
+            verdict = format!("{}. {verdict}", counted(problems, "problem"));
         }
-        self.route.iter().for_each(|route| write_route(route, page));
-        if !self.nodes.is_empty() {
-            page.gap();
-            page.table(&nodes(&self.nodes));
+        let mut answer = Answer::new(if problems > 0 { TextStyle::Bad } else { TextStyle::Heading }, verdict);
+
+        if !self.brokers_to_come.is_empty() {
+            let noun = if self.brokers_to_come.len() == 1 { "broker" } else { "brokers" };
+            answer.facts.push(("To restart", format!("{noun} {}", comma_separated(&self.brokers_to_come))));
+        }
+        answer.facts.extend(self.dual_write.map(|dual| ("Dual write", describe_dual_write(dual))));
+        if is_detailed || self.is_upgrade_due {
+            answer
+                .facts
+                .extend(self.route.iter().map(|route| ("Route", route.position.describe().to_owned())));
+        }
+        if is_detailed || self.phase.is_none() {
+            answer.facts.extend(self.evidence.iter().map(|line| ("Seen", line.clone())));
         }
 
-        page.heading("Seen");
-        self.evidence.iter().for_each(|line| page.line(line));
-        SkippedChecks::write(&self.skipped, page);
+        answer.blocks.extend(self.troubles.iter().map(trouble_block));
+        // The upgrade to Kafka 4 would distract from the end of the migration.
+        if let Some(route) = &self.route
+            && (is_detailed || self.is_upgrade_due || route.position != RoutePosition::UpgradeToKafka4)
+        {
+            answer.blocks.extend(route_blocks(route));
+        }
+        answer.next = (!self.next.is_empty()).then(|| self.next.clone());
+        answer
     }
+}
+
+fn describe_dual_write(dual: DualWrite) -> String {
+    let written = format!("ZooKeeper received offset {}, {} ms ago", dual.offset, dual.idle_ms);
+    match dual.behind {
+        Some(behind) => format!("{written}; the metadata log is {behind} ahead"),
+        None => written,
+    }
+}
+
+fn describe_node(node: &NodeRow) -> String {
+    let id = node.id.map(|id| format!("{id} at ")).unwrap_or_default();
+    let flag = if node.is_migration_ready == Some(true) { ", with the migration flag" } else { "" };
+    match node.mode.zip(node.release) {
+        Some((mode, release)) => format!("{id}{}: {mode} mode, Kafka {release}{flag}", node.address),
+        None => format!("{id}{} does not answer", node.address),
+    }
+}
+
+/// Returns the last step whose checks matter in the current phase.
+fn last_step(assessment: &Assessment) -> Option<Step> {
+    assessment.phase.map_or(Some(Step::Kraft), Phase::last_step)
+}
+
+fn show(
+    facts: &Facts,
+    assessment: &Assessment,
+    inputs: &Inputs,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let status = Status::of(facts, assessment, inputs);
+    let is_detailed = context.wants_details();
+
+    let mut answer = status.answer(is_detailed);
+    if is_detailed || status.phase.is_none() {
+        answer.facts.extend(status.nodes.iter().map(|node| ("Node", describe_node(node))));
+    }
+    if let Some((verdict, last)) = facts.verdict.as_ref().zip(last_step(assessment)) {
+        answer.not_checked = not_checked(verdict, last, is_detailed);
+    }
+    context.show_answer(&Report::of(vec![status]), &answer)
 }
 
 /// Returns the next step: an upgrade if one is due, else the step of the folder's script, else the one that the assessment
 /// advises.
-fn next_step(assessment: &Assessment, route: Option<&Route>, inputs: &Inputs) -> String {
-    if route.is_some_and(|route| is_upgrade_due(route, assessment)) {
-        return "follow the route below".to_owned();
+fn next_step(assessment: &Assessment, is_upgrade_due: bool, inputs: &Inputs) -> String {
+    if is_upgrade_due {
+        return "follow the route above".to_owned();
     }
     match (&inputs.folder, assessment.next_goal) {
         (Some(folder), Some(goal)) => script_step(&folder.path, goal),
         _ => assessment.next.clone(),
-    }
-}
-
-/// Returns the advice to take a step with the scripts of a folder.
-fn script_step(folder: &Path, goal: Goal) -> String {
-    let [plan, rollback] = [PLAN, ROLLBACK].map(|name| operand(&folder.join(name).to_string_lossy()));
-    match goal {
-        Goal::Controllers => format!("run `sh {plan} zookeeper`, then `sh {plan} controllers`"),
-        Goal::Brokers | Goal::DualWrite | Goal::CleanUp => format!("run `sh {plan} {}`", goal.name()),
-        Goal::Final => {
-            format!("after some days without problems, run `sh {plan} final`: there is no way back")
-        }
-        Goal::BackToHybrid => format!("run `sh {rollback} 1`"),
-        Goal::Handover => format!("run `sh {rollback} 2`"),
-        Goal::BackToZooKeeper => format!("finish the rollback: run `sh {rollback} 3`"),
     }
 }
 
@@ -253,7 +289,13 @@ impl Item for Status {
     const KIND: &'static str = "kr.migrate.status/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        items.iter().for_each(|status| status.write_one(page));
+        for status in items {
+            status.answer(true).write(page);
+            if !status.nodes.is_empty() {
+                page.gap();
+                page.table(&nodes(&status.nodes));
+            }
+        }
     }
 
     fn name(&self) -> String {
@@ -283,7 +325,7 @@ async fn show_once(
 ) -> Result<Exit, CliError> {
     let facts = reader.read_with_verdict(inputs, context).await?;
     let assessment = assess(&facts);
-    let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]))?;
+    let exit = show(&facts, &assessment, inputs, context)?;
     // After the migration, ZooKeeper is stopped as planned.
     if let Some(outage) = reader.outage.take()
         && !inputs.facts().is_migration_over()
@@ -313,7 +355,7 @@ async fn wait_for_phase(
         let is_in_phase = is_phase_reached(wanted, assessment.phase);
         let obstacle = obstacle_to_phase(wanted, &facts, &assessment);
         if is_in_phase && obstacle.is_none() {
-            return context.show(&Report::of(vec![Status::of(&facts, &assessment, inputs)]));
+            return show(&facts, &assessment, inputs, context);
         }
 
         // The wait continues through the restart of a broker. There may be no controller for a moment during a failover,
@@ -351,7 +393,7 @@ async fn show_failed_wait(
     context: &mut Context,
 ) -> Result<(), CliError> {
     let facts = reader.read_with_verdict(inputs, context).await.unwrap_or(last_poll);
-    context.show(&Report::of(vec![Status::of(&facts, &assess(&facts), inputs)]))?;
+    show(&facts, &assess(&facts), inputs, context)?;
     Ok(())
 }
 

@@ -6,6 +6,7 @@ use kr_migrate::model::Model;
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::log_facts::{LogFacts, Migration};
 use kr_migrate::verify::{self, Comparison, Cut, VerifyError};
+use kr_text::shell::operand;
 
 use super::folder::{FolderArg, Reach};
 use super::inputs::InputArgs;
@@ -13,6 +14,7 @@ use super::metadata::MetadataArgs;
 use super::nodes;
 use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
+use crate::output::answer::{Answer, Block, sentence};
 
 declare!("migrate verify", selects: Migration, needs: [], rights: []);
 
@@ -33,7 +35,7 @@ Exit code 0 means that all sides are equal, 1 that some parts could not be compa
 const TRIES: usize = 3;
 /// Maximum number of differences in a table. JSON output contains all of them.
 const SHOWN: usize = 50;
-/// Maximum number of differences that the summary for a gate names.
+/// Maximum number of differences that an answer or the summary for a gate names.
 const SUMMARIZED: usize = 5;
 
 /// Remedy for dynamic configs that a broker does not use.
@@ -139,22 +141,10 @@ impl Item for Verification {
 
     fn write(items: &[Self], page: &mut Page) {
         for item in items {
-            let compared = item.compared.iter().map(|(kind, count)| format!("{count} {kind}"));
-            page.fields([
-                ("result", item.result()),
-                ("at offset", format!("{} of epoch {}", item.offset, item.epoch)),
-                ("log continues", format!("{} further", counted(item.behind, "offset"))),
-                ("as of zxid", format!("0x{:x}", item.zxid)),
-                ("compared", compared.collect::<Vec<_>>().join(", ")),
-            ]);
+            page.line(&item.result());
             table("ZOOKEEPER", &item.zookeeper_rows().collect::<Vec<_>>(), page);
-            item.remedy.iter().for_each(|remedy| page.line(remedy));
             table("BROKERS", &item.broker_rows().collect::<Vec<_>>(), page);
-            item.broker_remedy.iter().for_each(|remedy| page.line(remedy));
-            if !item.not_compared.is_empty() {
-                page.heading("Not compared");
-                item.not_compared.iter().for_each(|line| page.line(line));
-            }
+            item.not_compared.iter().for_each(|part| page.line(&format!("not compared: {part}")));
         }
     }
 
@@ -195,7 +185,68 @@ fn table(other: &'static str, rows: &[FieldDifference<'_>], page: &mut Page) {
     }
 }
 
+/// Returns the block for the differences of one side, if it has any.
+fn difference_block(
+    side: &str,
+    rows: &[FieldDifference<'_>],
+    remedy: Option<&str>,
+    is_detailed: bool,
+) -> Option<Block> {
+    if rows.is_empty() {
+        return None;
+    }
+
+    let title = format!("{} {side}:", counted(rows.len(), "difference"));
+    let mut block = Block::new("Error", TextStyle::Bad, &title, None);
+    let shown = if is_detailed { rows.len() } else { SUMMARIZED };
+    rows.iter().take(shown).for_each(|row| block.push_text(format!("- {}", describe(*row, side))));
+    if rows.len() > shown {
+        block.push_text(format!("- and {} more; show them with -v", rows.len() - shown));
+    }
+    remedy.iter().for_each(|remedy| block.push_sentence(remedy));
+    Some(block)
+}
+
 impl Verification {
+    fn answer(&self, has_brokers: bool, is_detailed: bool) -> Answer {
+        let sides = if has_brokers {
+            "ZooKeeper, the metadata log and the brokers"
+        } else {
+            "ZooKeeper and the metadata log"
+        };
+        let mut answer = match self.verdict {
+            Verdict::Equal => Answer::new(TextStyle::Good, format!("{sides} are equal.")),
+            Verdict::Different => Answer::new(TextStyle::Bad, format!("{} between {sides}.", self.result())),
+            Verdict::Incomplete => Answer::new(TextStyle::Warning, sentence(&self.result())),
+        };
+
+        let compared: Vec<_> = self.compared.iter().map(|(kind, count)| counted(*count, kind)).collect();
+        if !compared.is_empty() {
+            answer.facts.push(("Compared", compared.join(", ")));
+        }
+        if is_detailed {
+            let Self { offset, epoch, zxid, behind, .. } = self;
+            answer.facts.push(("As of", format!("offset {offset} of epoch {epoch}, zxid 0x{zxid:x}")));
+            answer.facts.push(("Log ends", format!("{} later", counted(*behind, "offset"))));
+        }
+
+        let in_zookeeper: Vec<_> = self.zookeeper_rows().collect();
+        answer.blocks.extend(difference_block("in ZooKeeper", &in_zookeeper, self.remedy, is_detailed));
+        let on_brokers: Vec<_> = self.broker_rows().collect();
+        answer.blocks.extend(difference_block(
+            "on the brokers",
+            &on_brokers,
+            self.broker_remedy,
+            is_detailed,
+        ));
+
+        answer.not_checked.clone_from(&self.not_compared);
+        if !has_brokers {
+            answer.not_checked.push("the running brokers (add -b HOST:PORT)".to_owned());
+        }
+        answer
+    }
+
     /// Returns true if everything was compared and is equal.
     pub(super) fn is_equal(&self) -> bool {
         self.verdict == Verdict::Equal
@@ -260,7 +311,16 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     let verification =
         verify(&ComparisonArgs { source, target, metadata, with_brokers: true }, context).await?;
     let verdict = verification.verdict;
-    let exit = context.show(&Report::of(vec![verification]))?;
+
+    let mut answer = verification.answer(nodes::is_named(context), context.wants_details());
+    answer.next = if verification.remedy.or(verification.broker_remedy).is_some() {
+        Some("repair the differences, then run this command again".to_owned())
+    } else {
+        let folder = args.folder.path.as_ref();
+        folder.map(|folder| format!("`kr migrate status {}`", operand(&folder.to_string_lossy())))
+    };
+
+    let exit = context.show_answer(&Report::of(vec![verification]), &answer)?;
     Ok(match verdict {
         Verdict::Equal => exit,
         Verdict::Incomplete => Exit::FAILED,

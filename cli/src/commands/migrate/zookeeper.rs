@@ -236,10 +236,12 @@ pub async fn read(args: &ZooKeeperArgs, context: &mut Context) -> Result<Reading
 
     let nodes = HumanCount(reading.tree.len() as u64);
     let seconds = reading.took.as_secs_f64();
-    context.note(&format!(
-        "read {nodes} nodes from ZooKeeper at {} in {seconds:.1} s, with up to {limit} concurrent requests, as of zxid 0x{:x}",
-        reading.server, reading.zxid,
-    ));
+    if context.wants_details() {
+        context.note(&format!(
+            "read {nodes} nodes from ZooKeeper at {} in {seconds:.1} s, with up to {limit} concurrent requests, as of zxid 0x{:x}",
+            reading.server, reading.zxid,
+        ));
+    }
     Ok(reading)
 }
 

@@ -45,8 +45,18 @@ fn assert_healthy(service: &Imitated, unchecked: &str) {
     for view in VIEWS {
         let (code, printed) = service.run(view);
         assert_eq!(code, 0, "kr {view}: {printed}");
-        assert_eq!(printed.matches(unchecked).count(), 1, "kr {view}: {printed}");
-        for wrong in ["error:", "warning:", "ZooKeeper", "kr migrate", "kr acl", "not checked"] {
+        let has_line = |line: &&str| unchecked.split(": ").all(|part| line.contains(part));
+        assert_eq!(printed.lines().filter(has_line).count(), 1, "kr {view}: {printed}");
+        for wrong in [
+            "error:",
+            "warning:",
+            "ZooKeeper",
+            "kr migrate",
+            "kr acl",
+            "not checked",
+            "not be read",
+            "Healthy",
+        ] {
             assert!(!printed.contains(wrong), "kr {view}: {printed}");
         }
     }
@@ -72,14 +82,14 @@ fn denial_is_a_gap_until_the_context_expects_it() {
     let service = used(&CONFLUENT_CLOUD);
     let (code, printed) = service.run("explain orders");
     assert_eq!(code, 5, "{printed}");
-    assert!(printed.starts_with("no alarms in what could be checked"), "{printed}");
+    assert!(printed.starts_with("Health unknown"), "{printed}");
 
     let advice = printed.split('`').find(|part| part.contains("--expect-denied")).unwrap();
     service.user.done(&words(advice)[1..]);
     assert_healthy(&service, "denied, as the context expects: disks, quorum");
 
     service.stage("dev kill 3 --wait");
-    until_printed(&service.user, "explain orders -c other", "broker 3 is down");
+    until_printed(&service.user, "explain orders -c other", "Broker 3 is down");
 }
 
 #[test]

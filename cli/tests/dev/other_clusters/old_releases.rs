@@ -43,7 +43,11 @@ fn full_isr_below_the_minimum_is_an_alarm_only_before_kafka_3_7() {
 fn disks_without_free_space_do_not_count_as_checked() {
     let cluster = Imitated::start(&KAFKA_2_8);
     let printed = cluster.done("doctor");
-    assert!(printed.contains("not offered by this cluster: disk-space\n"), "{printed}");
+    assert!(
+        printed.contains("Not checked: disk-space (not offered by this cluster)")
+            && !printed.contains("Healthy"),
+        "{printed}"
+    );
 
     let metrics = cluster.done("doctor -o prometheus");
     let is_skipped = |line: &&str| line.starts_with("kr_doctor_check_skipped") && line.ends_with(" 1");

@@ -394,7 +394,7 @@ fn worker_that_is_down_is_skipped_or_named() {
         4,
         "the Connect worker http://127.0.0.1:1 is unreachable",
     );
-    project.expect("doctor --only C01 --connect-url http://127.0.0.1:1", 4, "skipped or incomplete: C01");
+    project.expect("doctor --only C01 --connect-url http://127.0.0.1:1", 4, "Not checked: connectors");
     project.expect("pulse --connect-url http://127.0.0.1:1", 0, "failed connectors may be missing");
 }
 
@@ -429,7 +429,7 @@ fn failed_task_is_a_problem_in_every_view_until_it_is_repaired() {
     project.expect("pulse", 0, "connector archive has failed");
     project.expect("pulse -o prometheus", 0, "cause=\"failed-connector\"");
     project.expect("wait --for connector=archive --timeout 1s", 3, "task 0 failed: NoSuchFileException");
-    project.expect("explain mirror", 0, "no problems found");
+    project.expect("explain mirror", 0, "No errors or warnings for connector mirror");
 
     project.worker.state().is_repaired = true;
     project.expect("connect restart archive --no-wait", 0, "restarted");

@@ -17,7 +17,7 @@ fn unchanged_connector_that_has_failed_is_no_success() {
 
 #[test]
 fn loss_of_all_workers_is_an_alarm_but_a_denial_is_none() {
-    const ALARM: &str = "no Connect worker answers";
+    const ALARM: &str = "No Connect worker answers";
     let project = Project::new();
     for view in ["doctor", "explain", "pulse"] {
         project.worker.state().next_answers = vec![(503, String::new()); 99].into();
@@ -52,6 +52,7 @@ fn named_connectors_are_requested_by_name() {
     let project = Project::new();
     project.expect("connect list archive", 0, "failed");
     project.expect("connect list absent", 0, "no connectors");
+    project.expect("connect list absent", 0, "no connector matches \"absent\"");
     project.expect("connect stop archive mirror absent", 1, "there is no connector \"absent\"");
     assert!(!project.worker.state().requests.iter().any(|request| request.contains("expand")));
 }

@@ -8,7 +8,7 @@ use kr_text::settings_file::ComposeDocument;
 use kr_text::shell::{option, quoted, word};
 use serde_json::Value;
 
-use super::{UpgradeStep, step};
+use super::{StepText, UpgradeStep, step};
 use crate::checks::some;
 use crate::deployment::service::mounts;
 
@@ -131,8 +131,62 @@ impl ComposeFile<'_> {
                 change.variables.iter().map(|(name, value)| format!("{}: {name}={value}", change.service)),
             );
         }
-        let commands = changes.iter().flat_map(|change| self.restart(change)).collect();
-        UpgradeStep { advice: advice.join("; "), settings, compose_lines: self.lines(changes), commands }
+        let commands: Vec<String> = changes.iter().flat_map(|change| self.restart(change)).collect();
+        UpgradeStep {
+            settings,
+            compose_lines: self.lines(changes),
+            purpose: Some(match changes.first().and_then(|change| change.image.as_ref()) {
+                Some(image) => format!("{purpose} (image {image})"),
+                None => purpose.to_owned(),
+            }),
+            short_form: self.short_form(purpose, changes, &commands),
+            commands,
+            ..step(advice.join("; "))
+        }
+    }
+
+    /// Words a change in one sentence, if all services get the same image, port and variables, and nothing else.
+    fn short_form(self, purpose: &str, changes: &[ServiceChange], commands: &[String]) -> Option<StepText> {
+        let first = changes.first()?;
+        let mut lines = self.variable_lines(first);
+        let is_simple = |change: &ServiceChange| {
+            let is_same = change.image == first.image
+                && change.port == first.port
+                && self.variable_lines(change) == lines;
+            is_same && change.moves.is_empty() && change.other_changes.is_empty()
+        };
+        if !changes.iter().all(is_simple) {
+            return None;
+        }
+
+        let mut parts = Vec::from_iter(first.image.iter().map(|image| format!("the image {image}")));
+        parts.extend(first.port.iter().map(|port| format!("the port {}", scalar(port))));
+        match lines.len() {
+            0 => {}
+            1 => parts.push("this variable".to_owned()),
+            _ => parts.push("these variables".to_owned()),
+        }
+
+        let services: Vec<String> = changes.iter().map(|change| format!("\"{}\"", change.service)).collect();
+        let edit = format!("{purpose}: give {} {}", services.join(", "), parts.join(" and "));
+        if let [command] = commands {
+            return Some(StepText { advice: format!("{edit}, and run `{command}`"), lines });
+        }
+        lines.extend(commands.iter().map(|command| format!("$ {command}")));
+        Some(StepText { advice: format!("{edit}, and run the commands in this order"), lines })
+    }
+
+    /// Returns the entries for the `environment` of a service, in its syntax.
+    fn variable_lines(self, change: &ServiceChange) -> Vec<String> {
+        let is_list = self.0.services[&change.service]["environment"].is_array();
+        let lines = change.variables.iter().map(|(name, value)| {
+            if is_list {
+                format!("- {}", scalar(&format!("{name}={value}")))
+            } else {
+                format!("{name}: {}", scalar(value))
+            }
+        });
+        lines.collect()
     }
 
     /// Returns the instructions for mounts at whose path a new volume belongs.
@@ -173,14 +227,7 @@ impl ComposeFile<'_> {
             if !change.variables.is_empty() {
                 lines.push("    environment:".to_owned());
             }
-            let is_list = self.0.services[&change.service]["environment"].is_array();
-            for (name, value) in &change.variables {
-                lines.push(if is_list {
-                    format!("      - {}", scalar(&format!("{name}={value}")))
-                } else {
-                    format!("      {name}: {}", scalar(value))
-                });
-            }
+            lines.extend(self.variable_lines(change).iter().map(|line| format!("      {line}")));
         }
 
         let volumes: Vec<String> = changes.iter().flat_map(|change| self.new_volumes(change)).collect();

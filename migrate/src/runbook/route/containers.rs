@@ -10,7 +10,7 @@ use kr_text::settings_file::Service;
 use kr_text::shell::{option, word};
 
 use super::change::{ComposeFile, DataMove, ServiceChange};
-use super::{BRIDGE, UpgradeStep, WITH_ZOOKEEPER_3_5, current_protocol, default_quotas, step};
+use super::{BRIDGE, UpgradeStep, WITH_ZOOKEEPER_3_5, current_protocol, default_quotas, repetition, step};
 use crate::checks::{Facts, ReleaseEvidence, Software, registered};
 use crate::config::inner_listener::InnerListener;
 use crate::config::{PROTOCOL_VERSION, kafka2};
@@ -74,7 +74,7 @@ impl<'a> ComposeRoute<'a> {
         // Every later step would rest on an empty value.
         if let Some(name) = self.unset_variable() {
             let advice = format!("set {name} and the other variables of the file, in your shell or in .env");
-            return vec![step(advice), step("repeat this command")];
+            return vec![step(advice), repetition("repeat this command")];
         }
 
         let mut steps = Vec::from_iter(self.find_release());
@@ -471,10 +471,10 @@ impl<'a> ComposeRoute<'a> {
     fn repeat(&self) -> UpgradeStep {
         let is_option_outdated = self.facts.release.is_some() && self.is_older_than(BRIDGE);
         if !is_option_outdated {
-            return step("repeat this command");
+            return repetition("repeat this command");
         }
         let release = next_image(self.brokers[0].0, Target::Bridge).map_or("3.9", |image| image.release);
-        step(format!("repeat this command with --release {release}"))
+        repetition(format!("repeat this command with --release {release}"))
     }
 }
 

@@ -154,6 +154,24 @@ fn a_plan_has_every_file_with_its_changes_and_no_secret() {
 }
 
 #[test]
+fn estimate_is_the_total_of_the_steps() {
+    let (files, model) = (made(""), model(&[]));
+    let steps = plan(&cluster_of(&files, Some(&model))).steps;
+    let total: usize = steps.iter().filter_map(|step| step.minutes).sum();
+    assert_eq!(estimated_minutes(1, files.voters.len(), Some(&model)), total);
+}
+
+#[test]
+fn short_rollback_uses_the_numbers_of_its_script() {
+    let files = made("");
+    let mut runbook = rollback(&cluster_of(&files, None), Stage::Migrate).unwrap();
+    assert_eq!((runbook.steps[0].position(), runbook.steps[0].command()), ("1", "sh rollback.sh 1"));
+
+    runbook.use_folder("m/");
+    assert_eq!((runbook.steps[0].position(), runbook.steps[0].command()), ("2", "sh m/rollback.sh 2"));
+}
+
+#[test]
 fn metadata_missing_from_zookeeper_is_reported_as_lost() {
     let (model, settings) = (model(&[]), Settings::default());
     let mut records: Vec<MetadataRecord> = convert(&model, &settings).batches.into_iter().flatten().collect();

@@ -137,7 +137,7 @@ fn brokers_are_reached_on_the_listener_of_the_credentials() {
             BrokerAccess { bootstrap, protocol: protocol.and_then(some), ..BrokerAccess::default() };
         let access = Access { brokers, ..Access::default() };
         let runbook = plan(&Cluster { access: &access, ..cluster_of(&files, None) });
-        (runbook.variables.brokers, runbook.notes.iter().any(|note| note.contains("no credentials")))
+        (runbook.variables.brokers, runbook.cautions.iter().any(|note| note.contains("no credentials")))
     };
     assert_eq!(chosen(&[], Some("sasl_ssl")), ("outside:9094".to_owned(), false));
     assert_eq!(chosen(&["balancer:443"], Some("SASL_SSL")), ("balancer:443".to_owned(), false));

@@ -146,9 +146,18 @@ impl FromArgMatches for FolderArg {
 }
 
 impl FolderArg {
-    /// Returns true if the argument names a file with nodes, such as a Compose file, in place of a folder.
-    pub(super) fn is_node_file(&self) -> bool {
-        self.path.as_ref().is_some_and(|path| path.is_file() && !path.ends_with(FILE))
+    /// Returns the value for `--properties`, if the argument names files with nodes in place of a prepared folder.
+    pub(super) fn node_files(&self) -> Option<String> {
+        const COMPOSE_FILES: [&str; 4] =
+            ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
+        let path = self.path.as_ref().filter(|path| !path.ends_with(FILE) && !path.join(FILE).exists())?;
+
+        let mut entries = path.read_dir().into_iter().flatten().flatten();
+        let has_properties =
+            entries.any(|entry| entry.path().extension().is_some_and(|ending| ending == "properties"));
+        let compose_file = COMPOSE_FILES.into_iter().map(|name| path.join(name)).find(|file| file.is_file());
+        let found = compose_file.or_else(|| (path.is_file() || has_properties).then(|| path.clone()))?;
+        Some(found.display().to_string())
     }
 
     /// Returns the arguments that the folder stands for, and selects its brokers. Warns if it is out of date. Returns

@@ -153,6 +153,31 @@ impl OptionValues {
         Ok(lasting)
     }
 
+    /// Returns the options that a message may repeat.
+    pub fn without_secrets(&self, environment: &Environment) -> Self {
+        let mut safe = self.clone();
+        safe.0.retain(|name, values| {
+            Self([(name.clone(), values.clone())].into()).lasting(environment).is_ok()
+        });
+        safe
+    }
+
+    /// Returns the options for a command line. Each follows a blank.
+    pub fn words(&self) -> String {
+        let mut words = String::new();
+        for (name, values) in &self.0 {
+            for value in values {
+                words.extend([" ", &kr_text::shell::option(&format!("--{name}"), value)]);
+            }
+        }
+        words
+    }
+
+    /// Adds a value to an option.
+    pub fn push(&mut self, name: &str, value: String) {
+        self.0.entry(name.to_owned()).or_default().push(value);
+    }
+
     /// Makes the paths into a folder that was moved or copied refer to its new place.
     pub fn relocate(&mut self, from: &Path, to: &Path) {
         let [from, to] = [from, to].map(|directory| format!("{}/", directory.display()));
