@@ -30,7 +30,7 @@ fn placeholder_is_judged_only_if_its_file_can_be_read() {
     write(directory.path(), "values", "version=2.8\n");
     let ran = check(&[&broker]);
     assert_eq!(ran.code, 3, "{}", ran.page());
-    assert!(ran.stdout.contains("inter.broker.protocol.version=2.8"), "{}", ran.page());
+    assert!(ran.stdout.contains("inter.broker.protocol.version is 2.8"), "{}", ran.page());
 }
 
 #[test]
