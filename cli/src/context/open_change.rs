@@ -27,7 +27,7 @@ impl JournalEntry {
         ended.undo = ended.undo.filter(|undo| !undo.is_empty() && ended.outcome != Outcome::Failed);
         let restores = ended.undo.as_ref().map(UndoData::restores);
         let is_finished = matches!(ended.outcome, Outcome::Done | Outcome::Unchanged);
-        let needs_hint = risk == Risk::Lossy || !is_finished;
+        let needs_hint = risk.deserves_undo_hint() || !is_finished;
 
         let noted = journal.end(&id, ended).and_then(|()| match undone {
             Some(undone) => journal.undone(undone, &id),

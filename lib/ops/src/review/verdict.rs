@@ -32,6 +32,13 @@ pub enum Risk {
     Lossy,
 }
 
+impl Risk {
+    /// Returns true if the user should be told afterwards how to undo the change.
+    pub fn deserves_undo_hint(self) -> bool {
+        self == Self::Lossy
+    }
+}
+
 /// Verdict about a list of changes.
 #[derive(Debug, Default)]
 pub struct Review {
