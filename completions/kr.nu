@@ -15,7 +15,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -38,7 +38,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -126,7 +126,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -160,7 +160,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -238,7 +238,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -260,7 +260,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -332,7 +332,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -357,7 +357,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -381,7 +381,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -414,7 +414,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -447,7 +447,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -480,7 +480,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -501,7 +501,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -542,7 +542,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -575,7 +575,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -610,7 +610,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -633,7 +633,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -666,7 +666,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -700,7 +700,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -734,7 +734,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -766,7 +766,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -791,7 +791,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -839,7 +839,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -881,7 +881,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -903,7 +903,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -964,7 +964,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -997,7 +997,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1030,7 +1030,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1065,7 +1065,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1100,7 +1100,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1135,7 +1135,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1171,7 +1171,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1205,7 +1205,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1239,7 +1239,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1274,7 +1274,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1308,7 +1308,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1342,7 +1342,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1379,7 +1379,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1415,7 +1415,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1451,7 +1451,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1487,7 +1487,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1521,7 +1521,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1557,7 +1557,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1590,7 +1590,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1629,7 +1629,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1668,7 +1668,7 @@ module completions {
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1724,7 +1724,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -1747,7 +1747,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1769,7 +1769,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1801,7 +1801,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1823,7 +1823,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1856,7 +1856,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1888,7 +1888,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -1945,7 +1945,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2002,7 +2002,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2026,7 +2026,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2049,7 +2049,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2091,7 +2091,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2122,7 +2122,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2155,7 +2155,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2179,7 +2179,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2201,7 +2201,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2245,7 +2245,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2287,7 +2287,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2330,7 +2330,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2373,7 +2373,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2413,7 +2413,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2448,7 +2448,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2490,7 +2490,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2514,7 +2514,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2551,7 +2551,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2589,7 +2589,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2626,7 +2626,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2665,7 +2665,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2703,7 +2703,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2736,7 +2736,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2775,7 +2775,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2816,7 +2816,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2852,7 +2852,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2890,7 +2890,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -2924,7 +2924,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3022,7 +3022,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3118,7 +3118,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3141,7 +3141,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3180,7 +3180,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3222,7 +3222,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3262,7 +3262,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3305,7 +3305,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3363,7 +3363,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3405,7 +3405,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3444,7 +3444,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3486,7 +3486,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3522,7 +3522,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3563,7 +3563,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3586,7 +3586,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3621,7 +3621,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3644,7 +3644,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3681,7 +3681,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3718,7 +3718,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3741,7 +3741,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3776,7 +3776,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3799,7 +3799,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3831,7 +3831,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3854,7 +3854,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3886,7 +3886,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3921,7 +3921,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3956,7 +3956,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -3991,7 +3991,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4014,7 +4014,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4056,7 +4056,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4092,7 +4092,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4115,7 +4115,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4154,7 +4154,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4194,7 +4194,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4230,7 +4230,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4266,7 +4266,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4289,7 +4289,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4327,7 +4327,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4369,7 +4369,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4408,7 +4408,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4445,7 +4445,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4482,7 +4482,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4505,7 +4505,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4541,7 +4541,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4583,7 +4583,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4623,7 +4623,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4669,7 +4669,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4711,7 +4711,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4747,7 +4747,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4770,7 +4770,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4802,7 +4802,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4841,7 +4841,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4876,7 +4876,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4899,7 +4899,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4936,7 +4936,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -4969,7 +4969,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5006,7 +5006,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5042,7 +5042,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5078,7 +5078,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5114,7 +5114,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5150,7 +5150,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5184,7 +5184,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5207,7 +5207,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5239,7 +5239,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5273,7 +5273,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5307,7 +5307,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5404,7 +5404,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5500,7 +5500,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5595,7 +5595,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5641,7 +5641,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5710,7 +5710,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5733,7 +5733,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5776,7 +5776,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5830,7 +5830,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5888,7 +5888,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5926,7 +5926,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -5945,7 +5945,7 @@ module completions {
   export extern "kr doctor" [
     --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity, or if there is an alarm
     --only: string            # Only run these checks
-    --all                     # List every finding, instead of each cause once
+    --all                     # Also show the notes, and every finding of each cause
     --list                    # List the checks without running them
     --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -5966,7 +5966,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6003,7 +6003,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6042,7 +6042,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6082,7 +6082,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6115,7 +6115,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6137,7 +6137,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6169,7 +6169,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6201,7 +6201,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6236,7 +6236,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6268,7 +6268,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6306,7 +6306,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6328,7 +6328,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6361,7 +6361,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6393,7 +6393,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6428,7 +6428,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6462,7 +6462,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6485,7 +6485,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6520,7 +6520,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6556,7 +6556,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6591,7 +6591,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6627,7 +6627,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6663,7 +6663,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6697,7 +6697,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6720,7 +6720,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6752,7 +6752,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6787,7 +6787,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6822,7 +6822,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6858,7 +6858,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6881,7 +6881,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6913,7 +6913,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6946,7 +6946,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -6969,7 +6969,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7001,7 +7001,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7033,7 +7033,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7068,7 +7068,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7104,7 +7104,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7127,7 +7127,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7161,7 +7161,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7196,7 +7196,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7231,7 +7231,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7267,7 +7267,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7303,7 +7303,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7327,7 +7327,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7349,7 +7349,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7391,7 +7391,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7432,7 +7432,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7474,7 +7474,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7515,7 +7515,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7557,7 +7557,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7598,7 +7598,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7630,7 +7630,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7671,7 +7671,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7704,7 +7704,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7739,7 +7739,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7762,7 +7762,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7795,7 +7795,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7830,7 +7830,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7852,7 +7852,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7895,7 +7895,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7928,7 +7928,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7962,7 +7962,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -7985,7 +7985,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8022,7 +8022,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8054,7 +8054,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8088,7 +8088,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8126,7 +8126,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8161,7 +8161,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8195,7 +8195,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8218,7 +8218,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8251,7 +8251,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8285,7 +8285,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8321,7 +8321,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8354,7 +8354,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8387,7 +8387,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8421,7 +8421,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8443,7 +8443,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8475,7 +8475,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8507,7 +8507,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8544,7 +8544,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8578,7 +8578,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8601,7 +8601,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8669,7 +8669,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8730,7 +8730,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8785,7 +8785,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8859,7 +8859,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8901,6 +8901,7 @@ module completions {
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --sample                  # Use a built-in sample cluster in place of your own
     --out: path               # Write the records to a file that kafka-metadata-shell can read
+    --report: string          # Also write the report of `kr migrate check`: FILE.md as Markdown, FILE.xml for JUnit
     --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8920,7 +8921,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -8987,7 +8988,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9010,7 +9011,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9076,7 +9077,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9143,7 +9144,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9210,7 +9211,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9277,7 +9278,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9344,7 +9345,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9411,7 +9412,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9478,7 +9479,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9545,7 +9546,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9594,7 +9595,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9645,7 +9646,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9707,7 +9708,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9730,7 +9731,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9790,7 +9791,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9834,7 +9835,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9895,7 +9896,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -9960,7 +9961,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10004,7 +10005,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10039,7 +10040,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10075,7 +10076,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10097,7 +10098,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10151,7 +10152,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -10200,7 +10201,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -10256,7 +10257,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
@@ -10288,7 +10289,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10323,7 +10324,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10363,7 +10364,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10385,7 +10386,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10417,7 +10418,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10450,7 +10451,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10492,7 +10493,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10532,7 +10533,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10555,7 +10556,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10592,7 +10593,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10625,7 +10626,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10661,7 +10662,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10698,7 +10699,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10721,7 +10722,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10759,7 +10760,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10797,7 +10798,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10836,7 +10837,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10877,7 +10878,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10913,7 +10914,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10949,7 +10950,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -10987,7 +10988,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11033,7 +11034,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11068,7 +11069,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11103,7 +11104,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11136,7 +11137,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11168,7 +11169,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11204,7 +11205,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11231,7 +11232,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
@@ -11255,7 +11256,7 @@ module completions {
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
